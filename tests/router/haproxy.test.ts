@@ -64,7 +64,7 @@ describe('HAProxy', { skip: NO_HAPROXY }, () => {
     value(await driver.hold('web', 20));
     driver.close();
     assert.ok((await Promise.all(asked)).some(({ body }) => body === 'old'));
-    assert.partialDeepStrictEqual(await driver.switchReport('web'), seen({ held: 1, failed: 1 }));
+    assert.partialDeepStrictEqual(await driver.switchReport('web'), seen({ held: 1, failed: 1, full: 1 }));
   });
 
   test('a request to a member that died reaches the next one', async (t) => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { seen } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
+import { LONGEST_HOLD_MS, type RouteContract } from '@idunn/release';
 import { ask, type BackendHandler, contractOf, rejectBeforeEffect, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';
 
 const { driver, backend, serve, counted } = await rig({ after });
-const LONG = { waitMs: 60_000 };
+const LONG = { waitMs: LONGEST_HOLD_MS };
 /** The router knows no process of these members, so it cannot tell that one has died. */
 const UNREACHABLE = 502;
 let routes = 0;
@@ -87,4 +87,27 @@ test('a download counts as open and is cut by its age; an event stream is neithe
   assert.deepEqual(await driver.switchReport(name, 600_000), seen({ held: 0, failed: 1, cut: 1, longestHoldMs: 0 }));
   assert.equal((await counted(name)).members[0]?.open, 1);
   events.socket.destroy();
+});
+
+test('a hold has the room that it is given, and counts the request that finds none', async () => {
+  const { contract, name, port, held } = await served(undefined, { holdRequests: 1, limits: { connections: 1 } });
+  value(await driver.hold(name, 60_000, { ...LONG, requests: 3 }));
+  const replies = [ask(port), ask(port), ask(port)];
+  await held(3);
+  assert.equal((await ask(port)).status, 503);
+  await serve(contract, [(await backend('new')).member]);
+  for (const reply of replies) assert.equal((await reply).body, 'new');
+  assert.partialDeepStrictEqual(await driver.switchReport(name), seen({ held: 3, failed: 1, full: 1 }));
+});
+
+test('a client that gives up while it is held counts as a failed request', async () => {
+  const { name, port, held } = await served();
+  value(await driver.hold(name, 60_000, LONG));
+  const [closing, resetting] = [await wire(port), await wire(port)];
+  for (const client of [closing, resetting]) client.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
+  await held(2);
+  closing.socket.destroy();
+  resetting.socket.resetAndDestroy();
+  await held(0);
+  assert.partialDeepStrictEqual(await driver.switchReport(name), seen({ held: 2, failed: 2, abandoned: 2 }));
 });

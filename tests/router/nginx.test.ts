@@ -42,10 +42,15 @@ async function stateOf(driver: RoutePort, route = 'web'): Promise<RouteState> {
 
 /** The driver sets one timer of the route's `holdMs` for each request that it holds, and one for the hold. */
 function countingTimers(holdMs: number) {
-  const counted = { timers: 0 };
+  const counted = { timers: 0, withdrawn: 0 };
   const after = (ms: number, fire: () => void): (() => void) => {
-    if (ms === holdMs) counted.timers++;
-    return systemTimers.after(ms, fire);
+    const withdraw = systemTimers.after(ms, fire);
+    if (ms !== holdMs) return withdraw;
+    counted.timers++;
+    return () => {
+      counted.withdrawn++;
+      withdraw();
+    };
   };
   return { counted, timers: { ...systemTimers, after } };
 }
@@ -138,12 +143,20 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     const sized = await backend(t, 'sized', (_, response, body) => response.end(String(body.length)));
     const staged = value(await driver.stage('web', web, [sized.member]));
     value(await driver.hold('web', 60_000));
-    const held = ask(port, { method: 'POST', body: Buffer.alloc(3_000_000) });
+    const impatient = await wire(port);
+    impatient.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     await eventually('it is held', () => counted.timers === 1);
+    impatient.socket.destroy();
+    await eventually('it has left', () => counted.withdrawn === 1);
+    const held = ask(port, { method: 'POST', body: Buffer.alloc(3_000_000) });
+    await eventually('it is held', () => counted.timers === 2);
     assert.equal((await ask(port)).status, 503);
     value(await driver.publish(staged));
     assert.equal((await held).body, '3000000');
-    assert.partialDeepStrictEqual(await driver.switchReport('web'), seen({ held: 1, failed: 1 }));
+    assert.partialDeepStrictEqual(
+      await driver.switchReport('web'),
+      seen({ held: 2, failed: 2, full: 1, abandoned: 1 }),
+    );
 
     value(await driver.hold('web', 50));
     assert.equal((await ask(port)).body, '0');

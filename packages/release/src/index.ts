@@ -96,7 +96,15 @@ export {
 } from './plan/host-facts.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
-export { explicitWaits, LONG_HOLD_MS, longestHoldMs, withRehearsalTime } from './plan/waits.ts';
+export {
+  explicitWaits,
+  holdMsFor,
+  holdRequestsFor,
+  LONG_HOLD_MS,
+  LONGEST_HOLD_MS,
+  longestHoldMs,
+  withRehearsalTime,
+} from './plan/waits.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export * from './policy/policy.ts';
 export { type ShareKind, shareOf } from './policy/share.ts';

@@ -6,8 +6,12 @@ export const LIMITS = {
   contractHoldMs: 60_000,
   contractHoldRequests: 65_536,
   contractHoldBytes: 1_073_741_824,
-  /** The longest hold, and the longest wait in a long hold; it ends by itself then. */
+  /** The longest hold; it ends by itself then. */
   holdTermMs: 120_000,
+  /** The longest wait in a long hold. */
+  longHoldMs: 600_000,
+  /** How many held requests go on at once. The rest follows in batches, which keeps the router responsive. */
+  release: { first: 1_024, batch: 128, everyMs: 50 },
   /** The longest that a share stands without a renewal. */
   shareTermMs: 120_000,
   /** Distinct clients of one side of a share are counted up to this. */

@@ -132,6 +132,7 @@ export interface TransactionResult {
     readonly measured?: false;
     readonly cut?: number;
     readonly full?: number;
+    readonly abandoned?: number;
   };
   /** Of a static release: the target's newest flip when the transaction ended. */
   readonly static?: FlipView;

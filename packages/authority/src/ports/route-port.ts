@@ -80,6 +80,8 @@ export interface HoldOptions {
    * too, for requests that no member takes: until a publication, a release, a hold without it, or so long a silence.
    */
   readonly waitMs?: number;
+  /** So many may wait in place of the contract's `holdRequests`. Only the built-in router has the room. */
+  readonly requests?: number;
   /** Requests that a member has had for so long are closed now, so that they do not delay its exit. */
   readonly cutAfterMs?: number;
 }
@@ -92,6 +94,8 @@ export interface SwitchCounts {
   readonly cut?: number;
   /** Of the failed, those that found the hold full. Absent likewise. */
   readonly full?: number;
+  /** Of the failed, those whose client left while they were held. Absent likewise. */
+  readonly abandoned?: number;
 }
 
 export interface RouteCapabilities {

@@ -30,6 +30,7 @@ const requestsSchema = z.strictObject({
   measured: z.exactOptional(z.literal(false)),
   cut: z.exactOptional(z.int().nonnegative()),
   full: z.exactOptional(z.int().nonnegative()),
+  abandoned: z.exactOptional(z.int().nonnegative()),
 });
 
 /** How long nobody is expected to serve, `null` if nothing was measured, and how long a request may wait. */

@@ -55,3 +55,9 @@ test('a plan says how long open requests really get', () => {
   assert.match(of({ rollout: { strategy: 'stop-then-start' } }), /10.00 s \(deadlines.stop_ms\)/);
   assert.doesNotMatch(of({ state: {}, route: { proxy: {} } }), /drain/);
 });
+
+test('clients that gave up are told apart from requests that the hold turned away', () => {
+  const [headline = '', ...causes] = said({ failed: 4, abandoned: 4 });
+  assert.match(headline, /^! admitted/);
+  assert.match(causes.join('\n'), /^4 requests failed: the client gave up during the pause[^\n]*$/);
+});

@@ -1,24 +1,24 @@
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
 import { duration, plural } from './words.ts';
 
-/** The router refused or cut requests during the switch. */
+/** The requests that the router refused or cut during the switch, or whose clients gave up. */
 export const failedRequests = ({ requests }: Pick<OutcomeEvent, 'requests'>): number =>
   requests.measured === false ? 0 : requests.failed;
 
 /** One sentence for each cause of failed requests, with the setting that bounds it. */
 export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'target' | 'pause'>): string[] {
   if (failedRequests(event) === 0) return [];
-  const { failed, cut = 0, full = 0 } = event.requests;
+  const { failed, cut = 0, full = 0, abandoned = 0 } = event.requests;
   const file = `bindings/${event.target}.toml`;
   const hold = event.pause === undefined ? 'the hold' : `the hold of ${duration(event.pause.holdMs)}`;
+  const drain = 'rollout.drain_ms or deadlines.relinquish_ms';
   const causes: [number, string][] = [
-    [failed - cut - full, `no process answered within ${hold}. See route.hold_ms`],
-    [full, 'too many were waiting already. Raise route.hold_requests and route.hold_bytes'],
-    [cut, 'the process was stopped before it had answered. Raise rollout.drain_ms or deadlines.relinquish_ms'],
+    [failed - cut - full - abandoned, `no process answered within ${hold}. See route.hold_ms in ${file}`],
+    [full, `too many were waiting already. Raise route.hold_requests and route.hold_bytes in ${file}`],
+    [cut, `the process was stopped before it had answered. Raise ${drain} in ${file}`],
+    [abandoned, 'the client gave up during the pause. Shorten the start or migration, or let clients wait longer'],
   ];
-  return causes.flatMap(([count, why]) =>
-    count > 0 ? [`${plural(count, 'request')} failed: ${why} in ${file}.`] : [],
-  );
+  return causes.flatMap(([count, why]) => (count > 0 ? [`${plural(count, 'request')} failed: ${why}.`] : []));
 }
 
 /** What a deployment gives the requests that the old version has begun. */

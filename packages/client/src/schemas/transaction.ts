@@ -45,6 +45,8 @@ export const transactionResult = z.object({
     cut: z.exactOptional(z.int()),
     /** Of the failed, those that found the hold full. */
     full: z.exactOptional(z.int()),
+    /** Of the failed, those whose client left while they were held. */
+    abandoned: z.exactOptional(z.int()),
   }),
   /** Of a static release: the target's newest flip when the transaction ended. */
   static: z.exactOptional(flip),

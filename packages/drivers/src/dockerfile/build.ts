@@ -30,7 +30,11 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
   const { network, limits } = grant;
   const name = `idunn-${request.requestId}`;
   const described = await engine.describe();
-  const prepared = described.ok ? await prepareBuild(engine, site, stages) : described;
+  if (!described.ok) {
+    ended();
+    return described;
+  }
+  const prepared = await prepareBuild(engine, site, stages);
   if (!prepared.ok) {
     ended();
     return prepared;
@@ -45,7 +49,7 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
     return removed;
   };
   const pid = await startAnchor(engine, { name, labels, uid, limits, egress, timeoutMs: request.step.timeoutMs });
-  const isPodman = described.ok && described.value.startsWith('Podman');
+  const isPodman = described.value.startsWith('Podman');
   const { modern, images } = prepared.value;
   const options = pid.ok ? builderOptions({ ...grant, isPodman, anchor: { name, pid: pid.value }, modern }) : pid;
   if (!options.ok) {

@@ -144,6 +144,7 @@ end, 1)
 core.register_action('${stemOf(site)}_hold', { 'http-req', 'tcp-req' }, function(txn, route, longest, most)
   if get(txn, route .. '_waiting') >= tonumber(most) then
     add(txn, route .. '_failed', 1)
+    add(txn, route .. '_full', 1)
     return txn:set_var('txn.full', true)
   end
   add(txn, route .. '_held', 1)

@@ -11,7 +11,7 @@ const SETTLE_MS = 500;
 const LOOK_MS = 3;
 /** A server that has left is deleted once nothing in HAProxy can refer to it any more. */
 const FORGET_AFTER_S = 60;
-const COUNTS = ['held', 'failed', 'longest', 'waiting'] as const;
+const COUNTS = ['held', 'failed', 'longest', 'full', 'waiting'] as const;
 
 const total = (rows: readonly StatRow[], ...columns: readonly string[]): number =>
   rows.reduce((sum, row) => columns.reduce((more, column) => more + Number(row[column] ?? 0), sum), 0);
@@ -107,8 +107,13 @@ export class Switches {
     const counts = await this.#master.variables(counted.worker, ...COUNTS.map((count) => `${variables}_${count}`));
     const rows = await this.#stat(counted.worker, route);
     if (!counts.ok || !rows.ok || rows.value.length === 0) return unknown('the worker that counted has ended');
-    const [held = 0, failed = 0, longestHoldMs = 0] = counts.value.map(Number);
-    return seen({ held, failed: failed + faultsIn(rows.value) - counted.faults, longestHoldMs });
+    const [held = 0, failed = 0, longestHoldMs = 0, full = 0] = counts.value.map(Number);
+    return seen({
+      held,
+      failed: failed + faultsIn(rows.value) - counted.faults,
+      longestHoldMs,
+      ...(full > 0 && { full }),
+    });
   }
 
   #letGo(route: string): string {

@@ -24,6 +24,8 @@ export interface HoldTally {
   held: number;
   failed: number;
   longestHoldMs: number;
+  full?: number;
+  abandoned?: number;
 }
 
 const noTally = (): HoldTally => ({ held: 0, failed: 0, longestHoldMs: 0 });
@@ -100,6 +102,7 @@ export class Holds {
     const [tally, sinceMs] = [this.#tallies.get(route) ?? noTally(), clock.monotonicMs()];
     if (hold.waiting.size >= hold.contract.holdRequests) {
       tally.failed++;
+      tally.full = (tally.full ?? 0) + 1;
       return void response.writeHead(TURNED_AWAY).end();
     }
     const answer = (status: number): void => {
@@ -113,7 +116,10 @@ export class Holds {
     const withdraw = timers.after(hold.contract.holdMs, () => answer(TURNED_AWAY));
     tally.held++;
     hold.waiting.add(letGo);
-    // A client that has left makes room.
-    response.once('close', letGo);
+    response.once('close', () => {
+      if (!hold.waiting.has(letGo)) return;
+      tally.abandoned = (tally.abandoned ?? 0) + 1;
+      answer(TURNED_AWAY);
+    });
   }
 }

@@ -31,6 +31,10 @@ import { packageShape } from './package.ts';
 import { prebuiltTable } from './prebuilt.ts';
 import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
+export const DEFAULT_HOLD_MS = 2_000;
+export const DEFAULT_HOLD_REQUESTS = 1_024;
+export const DEFAULT_REHEARSAL_MS = 30_000;
+
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
 const list = <T extends z.ZodType>(item: T) => z.array(item).max(LIST_LIMIT).default([]);
@@ -225,8 +229,8 @@ const route = z.strictObject({
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),
   access_log: z.boolean().optional(),
-  hold_ms: durationMs(60_000).default(2_000),
-  hold_requests: positive(100_000).default(1_024),
+  hold_ms: durationMs(60_000).default(DEFAULT_HOLD_MS),
+  hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),
   hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
   limits: z
     .strictObject({
@@ -268,7 +272,7 @@ const deadlines = z.strictObject({
 const continuity = z.strictObject({ failed_after_ms: durationMs(DAY_MS).optional() });
 const companion = z.strictObject({ on_exit: z.enum(['restart-process', 'restart-target']) });
 const rehearsal = z.strictObject({
-  timeout_ms: durationMs(HOUR_MS).default(30_000),
+  timeout_ms: durationMs(HOUR_MS).default(DEFAULT_REHEARSAL_MS),
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(1_024 * MEBIBYTE),
   network: z.boolean().optional(),
 });

@@ -5,7 +5,7 @@ import { rulesOf } from '../proxies/check.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 
 /** A move or a migration gives a program at least this long to start. */
-const MOVE_HOLD_MS = 15_000;
+export const MOVE_HOLD_MS = 15_000;
 
 /** An optional field that is not asked for stays out of the contract, so that the plan keeps its digest. */
 export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {

@@ -34,7 +34,8 @@ export const asks = {
   hold: z.strictObject({
     route,
     termMs: z.int().min(1).max(LIMITS.holdTermMs),
-    waitMs: z.int().min(1).max(LIMITS.holdTermMs).exactOptional(),
+    waitMs: z.int().min(1).max(LIMITS.longHoldMs).exactOptional(),
+    requests: z.int().min(1).max(LIMITS.contractHoldRequests).exactOptional(),
     cutAfterMs: z.int().min(0).exactOptional(),
   }),
   release: z.strictObject({ route }),

@@ -83,11 +83,14 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   /** The service is told, as it would be directly, and decides. Where none can be told, the client has gone. */
   clientHalfClosed(): void {
-    if (this.#isWaiting || this.#backend?.halfClose === undefined) this.#abort();
-    else if (this.#body.trailers !== null) this.#backend.halfClose();
+    const isGone = this.#isWaiting || this.#backend?.halfClose === undefined;
+    this.#waiter?.abandon();
+    if (isGone) this.#abort();
+    else if (this.#body.trailers !== null) this.#backend?.halfClose?.();
   }
 
   clientGone(): void {
+    this.#waiter?.abandon();
     this.#close();
   }
 
@@ -165,10 +168,11 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
       return this.#dispatch();
     }
     if (next !== 'none') return this.#refuse(next);
+    const isUnsent = failure === 'unreachable' && this.#body.replayable;
+    if (isUnsent && this.#waiter?.mayConnectAgain(because) === true) return this.#dispatch();
     const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
     this.#route.log.write(code, { route: this.#route.name, error: because });
-    const mayWait =
-      failure === 'unreachable' && this.#maySendAgain && this.#body.replayable && this.#route.switchPending;
+    const mayWait = isUnsent && this.#maySendAgain && this.#route.switchPending;
     if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
   }
 

@@ -3,7 +3,7 @@ import type { RefusalCode } from './own-answer.ts';
 
 export type SwitchReport = SwitchCounts;
 
-const noCounts = () => ({ held: 0, failed: 0, longestHoldMs: 0, cut: 0, full: 0 });
+const noCounts = () => ({ held: 0, failed: 0, longestHoldMs: 0, cut: 0, full: 0, abandoned: 0 });
 
 /** The upper bounds of the buckets of `AnswerCounts`. */
 const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000];
@@ -78,6 +78,12 @@ export class RouteCounts {
     this.#switch.cut++;
   }
 
+  /** A client left while it was held. The totals count only what the router refused. */
+  abandoned(): void {
+    this.#switch.failed++;
+    this.#switch.abandoned++;
+  }
+
   foundNoRoom(): void {
     this.#switch.full++;
   }
@@ -106,7 +112,7 @@ export class RouteCounts {
   /** Since the first hold of this switch; whoever asks has seen the end of it. */
   report(): SwitchReport {
     this.endSwitch();
-    const { cut, full, ...counts } = this.#switch;
-    return { ...counts, ...(cut > 0 && { cut }), ...(full > 0 && { full }) };
+    const { cut, full, abandoned, ...counts } = this.#switch;
+    return { ...counts, ...(cut > 0 && { cut }), ...(full > 0 && { full }), ...(abandoned > 0 && { abandoned }) };
   }
 }

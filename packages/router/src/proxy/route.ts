@@ -15,6 +15,7 @@ import {
 import { BackendAddress } from './backend-address.ts';
 import { leastBusy, preferred } from './balance.ts';
 import { Budget } from './budget.ts';
+import { AFFORDABLE_REQUESTS } from './descriptors.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
 import { LeavingMembers } from './leaving-members.ts';
@@ -81,6 +82,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #reserved = false;
   limits: RouteLimits = {};
   #endHold: (() => void) | null = null;
+  /** How many may wait in the last hold, where that is more than the contract says. */
+  #room = 0;
 
   constructor(name: string, target: string, surroundings: RouteSurroundings) {
     this.name = name;
@@ -216,6 +219,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs);
   }
 
+  get holdRequests(): number {
+    return Math.max(this.line.countLimit, this.holding || this.holdsLong ? this.#room : 0);
+  }
+
   get idleMs(): number {
     return this.contract?.idleMs ?? LIMITS.contractIdleMs;
   }
@@ -309,10 +316,11 @@ export class LiveRoute implements ServingRoute, MemberRoute {
    * Holds new requests for `termMs` from now; the hold ends by itself towards what is served then. A repeat begins
    * anew.
    */
-  hold(termMs: number, { waitMs, cutAfterMs }: HoldOptions = {}): void {
+  hold(termMs: number, { waitMs, requests = 0, cutAfterMs }: HoldOptions = {}): void {
     this.counts.beginSwitch(this.clock.monotonicMs());
     this.#stopHolding();
     if (this.#passesOn) return;
+    this.#room = Math.min(requests, AFFORDABLE_REQUESTS);
     if (waitMs === undefined) this.#longHold.giveUp();
     else this.#longHold.renew(waitMs);
     if (cutAfterMs !== undefined) for (const request of this.olderThan(cutAfterMs)) request.cut();

@@ -33,6 +33,7 @@ export interface ServingRoute {
   /** A deployment is under way that requests may wait for beyond the contract's time. */
   readonly holdsLong: boolean;
   readonly holdMs: number;
+  readonly holdRequests: number;
   readonly idleMs: number;
   readonly limits: RouteLimits;
   /** Where the next request goes that was passed on so often, or why nowhere. */

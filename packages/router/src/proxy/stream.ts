@@ -54,7 +54,10 @@ export class Stream implements Open {
     client.on('error', () => undefined); // `close` follows.
     client.once(
       'close',
-      this.#guard(() => this.#end()),
+      this.#guard(() => {
+        this.#waiter.abandon();
+        this.#end();
+      }),
     );
   }
 
@@ -93,7 +96,7 @@ export class Stream implements Open {
   #forward(): void {
     const member = this.#placement?.candidate ?? this.#route.pick(this.#passes);
     if (typeof member === 'string') return this.#refuse(member);
-    const unreachable = this.#guard(() => this.#unreachable(member));
+    const unreachable = this.#guard(({ code }: NodeJS.ErrnoException) => this.#unreachable(member, code));
     const join = (): void => {
       backend.off('error', unreachable);
       this.#join(backend);
@@ -135,14 +138,14 @@ export class Stream implements Open {
   }
 
   /** Nothing was sent, so the stream may go to the member that is to come. */
-  #unreachable(member: Upstream): void {
+  #unreachable(member: Upstream, errorCode: string | undefined): void {
     member.end(this);
     this.#member = null;
     this.#backend = null;
     if (this.#over) return;
     const crosses = this.#placement?.mayCross(member, 'unreachable') === true;
     if (crosses) this.#placement.cross();
-    if (crosses || member.absence !== null) return this.#dispatch();
+    if (crosses || member.absence !== null || this.#waiter.mayConnectAgain(errorCode)) return this.#dispatch();
     this.#route.log.write('backend-unreachable', { route: this.#route.name });
     if (!this.#route.switchPending || this.#waiter.leftMs === 0) return this.#refuse('backend-unreachable');
     const entered = this.#waiter.enter({

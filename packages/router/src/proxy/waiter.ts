@@ -15,8 +15,8 @@ export interface WaitOptions {
 }
 
 /**
- * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time of
- * a long hold stays its own after the switch, where it may still have to wait for a connection.
+ * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time and
+ * the room of a hold stay its own after the switch, where it may still have to wait for a connection.
  */
 export class Waiter {
   readonly #route: ServingRoute;
@@ -25,7 +25,8 @@ export class Waiter {
   #waiting: Waiting | null = null;
   #waitedMs = 0;
   #limitMs = 0;
-  #wasHeld = false;
+  #countLimit = 0;
+  #heldSinceMs: number | null = null;
 
   constructor(route: ServingRoute, guard: FaultBarrier, placement: Placement | null) {
     this.#route = route;
@@ -46,8 +47,15 @@ export class Waiter {
     return Math.max(0, Math.max(this.#limitMs, this.#route.holdMs) - this.#waitedMs);
   }
 
+  /** The requests of a hold can overfill the new member's backlog. They connect again while the hold's time lasts. */
+  mayConnectAgain(errorCode: string | undefined): boolean {
+    if (errorCode !== 'ETIMEDOUT' || this.#heldSinceMs === null) return false;
+    return this.#route.clock.monotonicMs() - this.#heldSinceMs < this.#limitMs;
+  }
+
   enter({ awaits, bytes, withinMs = this.leftMs, go, expired }: WaitOptions): 'waiting' | 'full' {
     this.#limitMs = Math.max(this.#limitMs, this.#route.holdMs);
+    this.#countLimit = Math.max(this.#countLimit, this.#route.holdRequests);
     const waiting: Waiting = {
       awaits,
       bytes,
@@ -61,13 +69,15 @@ export class Waiter {
         else go();
       }),
     };
-    if (this.#route.line.enter(waiting) === 'full') {
+    if (this.#route.line.enter(waiting, this.#countLimit) === 'full') {
       this.#route.counts.foundNoRoom();
       return 'full';
     }
     this.#waiting = waiting;
-    if (awaits === 'switch' && !this.#wasHeld) this.#route.counts.held();
-    this.#wasHeld ||= awaits === 'switch';
+    if (awaits === 'switch' && this.#heldSinceMs === null) {
+      this.#route.counts.held();
+      this.#heldSinceMs = this.#route.clock.monotonicMs();
+    }
     return 'waiting';
   }
 
@@ -78,6 +88,12 @@ export class Waiter {
     const awaits = isPlaced ? 'candidate' : holding || vacant ? 'switch' : 'connection';
     const { expired, full } = REFUSALS[holding ? 'switch' : awaits === 'switch' ? 'member' : 'connection'];
     if (this.enter({ awaits, bytes, go, expired: () => refuse(expired) }) === 'full') refuse(full);
+  }
+
+  /** The client has gone. */
+  abandon(): void {
+    if (this.awaits === 'switch') this.#route.counts.abandoned();
+    this.leave();
   }
 
   leave(): void {

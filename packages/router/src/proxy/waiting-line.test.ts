@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Clock, systemTimers, type Timers } from '@idunn/kernel';
+import { LIMITS } from '../limits.ts';
 import { Budget } from './budget.ts';
 import { type Departure, WaitingLine } from './waiting-line.ts';
 
@@ -33,7 +34,11 @@ function line(countLimit: number, byteLimit: number) {
     }),
     pass: (ms: number): void => {
       now += ms;
-      for (const timer of due) if (!timer.off && timer.at <= now) timer.fire();
+      for (const timer of due) {
+        if (timer.off || timer.at > now) continue;
+        timer.off = true;
+        timer.fire();
+      }
     },
   };
 }
@@ -86,4 +91,21 @@ test('all go in the order in which they came, and who enters meanwhile waits ane
     ['a', 'b', 'c'],
   );
   assert.equal(waiting.length, 1);
+});
+
+test('a very long line leaves in order and in batches', async () => {
+  const { first, batch, everyMs } = LIMITS.release;
+  const names = Array.from({ length: first + batch + 1 }, (_, index) => String(index));
+  const { waiting, place, left, pass } = line(names.length, names.length);
+  for (const name of names) waiting.enter(place(name, 1, 60_000));
+  waiting.letGo('switched');
+  for (const expected of [first, first + batch, names.length]) {
+    await new Promise<void>((resolve) => void systemTimers.after(0, resolve));
+    assert.equal(left.length, expected);
+    pass(everyMs);
+  }
+  assert.deepEqual(
+    left.map(([name]) => name),
+    names,
+  );
 });

@@ -1,4 +1,5 @@
 import type { Clock, Timers } from '@idunn/kernel';
+import { LIMITS } from '../limits.ts';
 import type { Budget } from './budget.ts';
 
 /** Why a request leaves the line. */
@@ -41,8 +42,8 @@ export class WaitingLine {
   }
 
   /** `full` when the count or the bytes are at their limit; the request is then not held. */
-  enter(waiting: Waiting): 'waiting' | 'full' {
-    if (this.#places.size >= this.countLimit || !this.#budget.take(waiting.bytes)) return 'full';
+  enter(waiting: Waiting, countLimit = this.countLimit): 'waiting' | 'full' {
+    if (this.#places.size >= countLimit || !this.#budget.take(waiting.bytes)) return 'full';
     const withdrawTimer = this.#timers.after(waiting.withinMs, () => this.#depart(waiting, 'expired'));
     this.#places.set(waiting, { waiting, sinceMs: this.#clock.monotonicMs(), withdrawTimer });
     if (waiting.awaits === 'connection') this.#forConnection.add(waiting);
@@ -78,17 +79,20 @@ export class WaitingLine {
 
   /**
    * Lets everybody go who is in the line now, in order; whoever enters meanwhile waits anew. Each goes in a tick of its
-   * own, so that the first is on the wire before the last has left; no input of the router comes between.
+   * own, so that the first is on the wire before the last has left; no input of the router comes between. Only
+   * a very long line leaves in batches, and new requests may overtake those.
    */
   letGo(departure: Departure): void {
     const leaving = Array.from(this.#places.keys()).values();
-    const next = (): void => {
+    const { first, batch, everyMs } = LIMITS.release;
+    const next = (left: number): void => {
       const { done, value } = leaving.next();
       if (done === true) return;
       this.#depart(value, departure);
-      process.nextTick(next);
+      if (left > 1) process.nextTick(next, left - 1);
+      else this.#timers.after(everyMs, () => next(batch));
     };
-    next();
+    next(first);
   }
 
   #depart(waiting: Waiting, departure: Departure): void {

@@ -47,3 +47,12 @@ test('no time is made up where nothing was measured, and no hold where the proxy
   assert.doesNotMatch(pauseNote({ expectedMs: null, holdMs: LONG_HOLD_MS }), /expected/);
   assert.match(pauseNote({ expectedMs: 100, holdMs: 0 }), /holds no requests/);
 });
+
+test('the hold covers a long rehearsal twice over, up to its bound', () => {
+  const told = (tookMs: number) => {
+    const decision = step({ answers: answered([rehearsed[0], { tookMs }], drained) });
+    return decision.kind === 'persist' ? `${decision.pause?.holdMs}: ${decision.entered[0]?.note}` : '';
+  };
+  assert.equal(told(130_000), '260000: expected pause 130 s; requests wait meanwhile');
+  assert.equal(told(700_000), '600000: expected pause 700 s, longer than any hold (600 s), so requests will fail');
+});

@@ -1,4 +1,4 @@
-import { longestHoldMs, type Plan } from '@idunn/release';
+import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { endsFirst } from '../checks/strategy.ts';
@@ -17,7 +17,7 @@ export function pauseOf(
   const incumbents = incumbentsOf(e);
   if (plan.route === null || incumbents.length === 0) return undefined;
   if (tx.migration === undefined && !endsFirst(e, plan, incumbents)) return undefined;
-  const holdMs = can(e).holdsRequests ? longestHoldMs(plan.route, e.target.explicitWaits) : 0;
+  const holdMs = can(e).holdsRequests ? holdMsFor(plan, measuredMs, e.target.explicitWaits) : 0;
   return { expectedMs: measuredMs === null ? null : Math.ceil(measuredMs), holdMs };
 }
 
@@ -28,7 +28,8 @@ export function pauseNote({ expectedMs, holdMs }: ExpectedPause): string {
   if (holdMs === 0) return `${pause}; this proxy holds no requests, so they will fail`;
   if (expectedMs === null) return `${pause}; requests wait for up to ${seconds(holdMs)}`;
   if (expectedMs <= holdMs) return `${pause}; requests wait meanwhile`;
-  return `${pause}, longer than route.hold_ms allows (${seconds(holdMs)}), so requests will fail`;
+  const limit = holdMs === LONGEST_HOLD_MS ? 'any hold' : 'route.hold_ms allows';
+  return `${pause}, longer than ${limit} (${seconds(holdMs)}), so requests will fail`;
 }
 
 /**

@@ -27,7 +27,7 @@ import { forecast, planMigration, rehearseMigration } from '../migration/prepari
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
-import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, outOfTime, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
@@ -82,7 +82,7 @@ export function* checkedPlan(
 ): Fallible<Planned> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const { admitted } = e.target;
-  if (isPast(e, untilMs)) yield fail(whyUnplanned(e));
+  if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
   const { otherSecrets, ...planned } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
@@ -120,10 +120,10 @@ export function isSamePlan(plan: AnyPlan, admitted: AnyPlan): boolean {
   return planDigest(alike) === planDigest(admitted);
 }
 
-const whyUnplanned = ({ answers, claim }: DeployEvidence): Refusal =>
+const whyUnplanned = (tx: TransactionRecord, { answers, claim }: DeployEvidence): Refusal =>
   answers['plan']?.outcome.ok === true && claim.kind === 'unknown' && claim.because !== ''
     ? refusal('claim-unreadable', `The owner claim: ${claim.because}.`)
-    : refusal('phase-deadline', 'No plan could be made in time.');
+    : unplanned(tx.target);
 
 /** Warns the operator that the program will run without something that the binding offers. */
 export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string } =>

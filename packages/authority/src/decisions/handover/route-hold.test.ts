@@ -67,3 +67,15 @@ test('nobody waits long for a program that has crashed, or for a handover that i
   const answers = answered([holdIn(gated), 'held'], [inFlight, 2]);
   assert.equal(holdIn(stuck, { answers }).waitMs, undefined, 'a long hold is ended');
 });
+
+test('the router is told the time that follows from the rehearsal, and more room than the plan has', () => {
+  assert.equal(holdIn({ ...gated, pause: { expectedMs: 130_000, holdMs: 260_000 } }).waitMs, 260_000);
+  const roomFor = (holdRequests: number) => {
+    const plans = Object.entries(GATED).map(([digest, plan]) => [
+      digest,
+      { ...plan, route: { ...route, holdRequests } },
+    ]);
+    return holdIn(gated, { plans: Object.fromEntries(plans) }).requests;
+  };
+  assert.deepEqual([roomFor(1_024), roomFor(500)], [8_192, undefined]);
+});

@@ -1,4 +1,4 @@
-import { LONG_HOLD_MS, longestHoldMs, type Plan } from '@idunn/release';
+import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/release';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { isPast, sinceMs } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
@@ -21,20 +21,25 @@ const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
   handover.relaunches <= HOPEFUL_RELAUNCHES &&
   (kind === 'return' || handover.predecessors.length > 0);
 
-/** The term stays short, because it also keeps requests from a member that could serve them if the daemon dies. */
+/**
+ * A hold has two times. During `termMs` the router sends no request to any member. It is short, so that an old process
+ * that still runs gets requests again soon if the daemon dies. `waitMs` is how long a request may wait for a member.
+ */
 function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
-  const { e, plan } = h;
+  const { tx, e, plan } = h;
   if (plan.route === null || !can(e).holdsRequests) return null;
-  const { name, holdMs } = plan.route;
+  const { name, holdMs, holdRequests } = plan.route;
   const hold = { kind: 'hold-route', route: name, termMs: holdMs } as const;
   if (!isWorthWaiting(h)) return hold;
-  const waitMs = longestHoldMs(plan.route, e.target.explicitWaits);
+  const waitMs = holdMsFor(plan, tx.pause?.expectedMs ?? null, e.target.explicitWaits);
+  const requests = holdRequestsFor(plan.route, e.target.explicitWaits);
+  const room = requests > holdRequests ? { requests } : null;
   const long = waitMs > holdMs ? { waitMs } : null;
-  if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...long };
+  if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...room, ...long };
   // Nothing renews the hold while a process stops.
   const stopMs = FINISH_MS + graceMs(plan);
   const covering = long && { ...long, termMs: Math.min(holdMs + stopMs, LONG_HOLD_MS) };
-  return { ...hold, ...covering, cutAfterMs: Math.max(plan.drainMs, stopMs) };
+  return { ...hold, ...room, ...covering, cutAfterMs: Math.max(plan.drainMs, stopMs) };
 }
 
 const stopsNobody = ({ e, handover }: HandoverContext): boolean =>

@@ -8,7 +8,7 @@ import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
 import { unpublish } from '../recovery/clearing.ts';
-import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
@@ -75,7 +75,7 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
   const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
   if (last !== undefined) return persist({ phase: 'planned', plan: last });
   const untilMs = deadlineMs(tx, 'planned', null);
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'No plan could be made in time.'));
+  if (isPast(e, untilMs)) yield fail(unplanned(tx.target));
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
   const { digest, extra } = planRecord(tx, plan);

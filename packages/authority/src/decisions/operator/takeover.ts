@@ -3,7 +3,7 @@ import type { OwnerClaim } from '../../ports/lease-port.ts';
 import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { isOwnClaim } from '../checks/claim.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, resultAbout, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
@@ -13,7 +13,7 @@ import { setAside, type TakeoverContext } from './set-aside.ts';
 export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: string): Fallible<Decision> {
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs) && e.answers['plan']?.outcome.ok !== true) {
-    yield fail(refusal('phase-deadline', 'No plan could be made in time.'));
+    yield fail(unplanned(tx.target));
   }
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });

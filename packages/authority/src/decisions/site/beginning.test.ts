@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { digestJson } from '@idunn/kernel';
-import { TARGET, transaction } from '../../testing/samples.ts';
+import { digestJson, unknown } from '@idunn/kernel';
+import { evidence, laterBy, TARGET, transaction } from '../../testing/samples.ts';
+import { PLAN_DEADLINE_MS } from '../steps/deadline.ts';
 import { refusedWith, written } from '../testing/follow.ts';
 import { FOREIGN, flipped, flipTo, naming, PLAN, siteIn, WELL, withLink } from '../testing/sites.ts';
+import { readLink } from './sealing.ts';
 import { checkOf } from './site-steps.ts';
 
 const up = transaction({ phase: 'planned' });
@@ -37,4 +39,12 @@ test('F13: a rollback is refused without an earlier release, an intact directory
   assert.equal(endOf(rollback, { ...withLink(naming('tx-b')), answers }, WELL), 'release-missing');
   const { state } = written(rollback, withLink(naming('tx-b')), WELL);
   assert.deepEqual(state, { phase: 'sealing', plan: digestJson(PLAN), site: siteIn('tx-a') });
+});
+
+test('a late check names the fixed limit, and no setting of the binding', () => {
+  const now = laterBy(PLAN_DEADLINE_MS);
+  const { result } = written(rollback, { ...withLink(naming('tx-b')), now }, WELL);
+  assert.match(result?.refusal?.remedy ?? '', /idunn rollback \w+ again.* a fixed 120 s/);
+  const unread = readLink(evidence({ ...withLink(unknown('denied')), now }), PLAN, now.monotonicMs).next().value;
+  assert.match(JSON.stringify(unread), /Let the daemon read .* a fixed 120 s/);
 });

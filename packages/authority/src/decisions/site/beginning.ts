@@ -1,4 +1,3 @@
-import { refusal } from '@idunn/kernel';
 import { awaitsCarriedBuild, type StaticPlan, whyIncomplete } from '@idunn/release';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
@@ -6,7 +5,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
 import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { whyNotThere } from '../machine/moving.ts';
-import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { deadlineMs, isPast, outOfPlanningTime } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, bestEffort, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
@@ -52,7 +51,10 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   const [newest = chosen.value] = flipsOf(e.target);
   const plan = sitePlan(e, newest.plan);
   const untilMs = deadlineMs(tx, 'planned', null);
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The release was not checked in time.'));
+  if (isPast(e, untilMs)) {
+    const remedy = `Run idunn doctor, and idunn rollback ${tx.target} again once the site’s disk is less busy.`;
+    yield fail(outOfPlanningTime('The release was not checked in time.', remedy));
+  }
   yield* failOn(whyMoved(plan, sitePlan(e, site.plan)));
   yield* readLink(e, plan, untilMs);
   yield* failOn(whyLinkBarsRollback(e.target, plan, e.site?.link ?? NOT_READ));

@@ -3,7 +3,7 @@ import type { StaticPlan } from '@idunn/release';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
-import { isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
+import { isPast, nextLookMs, outOfPlanningTime, outOfTime } from '../steps/deadline.ts';
 import { type Decision, enter, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -51,6 +51,10 @@ export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number |
     );
   }
   const what = `${plan.site.currentLink}, which cannot be read: ${link.because}`;
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', `Idunn waited in vain on ${what}.`));
+  // Only planning gets here late: `sealSite` checks its own deadline first.
+  if (isPast(e, untilMs)) {
+    const remedy = `Let the daemon read ${plan.site.currentLink}, then repeat this command.`;
+    yield fail(outOfPlanningTime(`Idunn waited in vain on ${what}.`, remedy));
+  }
   return yield wait(what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
 }

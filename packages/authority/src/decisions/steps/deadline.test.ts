@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';
+import { evidence, laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';
+import { decide } from '../decide.ts';
 import { givenUp, step } from '../testing/before-fence.ts';
-import { deadlineMs } from './deadline.ts';
+import { deadlineMs, PLAN_DEADLINE_MS } from './deadline.ts';
 
 test('F29: a wall clock that jumps ends no deadline, a monotonic one does', () => {
   assert.equal(step({ now: { ...NOW, wallMs: NOW.wallMs + 3_600_000 } }).kind, 'persist');
@@ -14,4 +15,10 @@ test('a start script gets the time to start and the time to warm before its exec
   const script = { ...NEW.plan, launch: { ...NEW.plan.launch, becomes: NEW.plan.launch.program } };
   const [plain, longer] = [NEW.plan, script].map((plan) => deadlineMs(tx, 'candidate-started', plan) ?? 0);
   assert.equal(longer, (plain ?? 0) + NEW.plan.deadlines.warmingMs);
+});
+
+test('planning that is late says that its limit is fixed, and how a long first fetch gets through', () => {
+  const late = decide(transaction({ phase: 'planned' }), evidence({ now: laterBy(PLAN_DEADLINE_MS) }));
+  const remedy = late.kind === 'persist' ? late.result?.refusal?.remedy : undefined;
+  assert.match(remedy ?? '', /run idunn plan app\b.* a fixed 120 s/);
 });

@@ -27,6 +27,20 @@ export function overdue(why: Refusal, plan: Pick<Plan, 'target' | 'deadlines'>, 
 export const outOfTime = (reason: string, ...limit: [Pick<Plan, 'target' | 'deadlines'>, keyof PhaseDeadlines]) =>
   overdue(refusal('phase-deadline', reason), ...limit);
 
+/** A refusal for `PLAN_DEADLINE_MS`, which has no setting to name. */
+export const outOfPlanningTime = (reason: string, remedy: string): Refusal =>
+  refusal('phase-deadline', reason, {
+    remedy: `${remedy} The time limit was a fixed ${PLAN_DEADLINE_MS / 1_000} s, which no setting changes.`,
+  });
+
+/** `idunn plan` fills the same object cache, and has no deadline. */
+export const unplanned = (target: string): Refusal =>
+  outOfPlanningTime(
+    'No plan could be made in time.',
+    `If the repository is large or its origin slow, run idunn plan ${targetOf(target)}, which fetches for as long as ` +
+      'it takes. Then repeat this command.',
+  );
+
 /** `overdue` for the phase's own deadline. */
 export function overdueIn(why: Refusal, plan: Plan, phase: Phase): Refusal {
   const name = phaseRow(phase).deadline.at(-1);
