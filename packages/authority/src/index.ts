@@ -11,7 +11,7 @@ export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart
 export { judge, type SideSummary, summaryOf, type WindowVerdict } from './decisions/rollout/judge.ts';
 export { chooseFlip, hasNoProcess, whyLinkBarsRollback, whyMoved } from './decisions/site/flips.ts';
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
-export type { Effect, EffectKind } from './decisions/steps/effects.ts';
+export { type Effect, type EffectKind, effectKey } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';
 export type * from './engine/api.ts';
 export type * from './engine/batches-api.ts';

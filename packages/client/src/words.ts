@@ -148,3 +148,5 @@ export const silenceNote = (machine: string, since: string, nowMs: number): { wh
 /** A target's incidents without the one that only repeats `silenceNote`. */
 export const besideSilence = ({ machine, incidents }: TargetStatus): TargetStatus['incidents'] =>
   machine?.state === 'silent' ? incidents.filter(({ code }) => code !== 'agent-silent') : incidents;
+
+export { matchesAny, SENTENCES } from './sentences.ts';

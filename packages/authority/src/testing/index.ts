@@ -1,3 +1,4 @@
+export { FINISH_MS, graceMs } from '../decisions/handover/route-hold.ts';
 export { eventsOf, LIMIT, must, mustSee } from './answers.ts';
 export { type ChannelHarness, channelPortContract } from './channel-port-contract.ts';
 export { companionPortContract } from './companion-port-contract.ts';

@@ -133,7 +133,7 @@ export function targetRow(
 
 /** The stage at work, its time, and the most telling of its wait, its step and the deployment's last note. */
 function stageCells(progress: TransactionProgress | undefined, nowMs: number, style: Style): [string, string] {
-  const stage = progress?.course.stages.at(-1);
+  const stage = progress?.stageHistory.stages.at(-1);
   if (progress === undefined || stage === undefined) return [pad('queued', STAGE_WIDTH), ''];
   const [waiting] = waitLines(progress.wait, nowMs, style);
   const isHeldUp = progress.wait !== null && ordinaryText(progress.wait) === null;

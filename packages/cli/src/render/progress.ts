@@ -9,7 +9,7 @@ import type {
   TransactionAnswer,
   WaitNoteAnswer,
 } from '@idunn/client';
-import { advance, NO_COURSE, type StageHistory } from './stages.ts';
+import { advance, NO_STAGE_HISTORY, type StageHistory } from './stages.ts';
 
 export interface PhaseLine {
   readonly phase: string;
@@ -28,7 +28,7 @@ export interface TransactionProgress {
   readonly ahead: number;
   readonly phases: readonly PhaseLine[];
   /** The same way, in the stages that a user knows. */
-  readonly course: StageHistory;
+  readonly stageHistory: StageHistory;
   readonly wait: WaitNoteAnswer | null;
   /** The step at work inside the current phase, and its last word. */
   readonly step: { readonly step: string; readonly text: string } | null;
@@ -44,7 +44,7 @@ export const noProgress = (target: string, transaction: string): TransactionProg
   transaction,
   ahead: 0,
   phases: [],
-  course: NO_COURSE,
+  stageHistory: NO_STAGE_HISTORY,
   wait: null,
   step: null,
   lost: null,
@@ -65,7 +65,10 @@ export interface Reporter {
 /** The next progress. Reported twice or told late changes nothing: a phase is known by its name. */
 export function fold(progress: TransactionProgress, followed: Reported): TransactionProgress {
   const next = withReported(progress, followed);
-  return { ...next, course: advance(progress.course, next, followed.kind === 'event' ? followed.event : null) };
+  return {
+    ...next,
+    stageHistory: advance(progress.stageHistory, next, followed.kind === 'event' ? followed.event : null),
+  };
 }
 
 function withReported(progress: TransactionProgress, followed: Reported): TransactionProgress {

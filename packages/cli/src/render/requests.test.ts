@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FINISH_MS, graceMs, SAMPLE_BUILD } from '@idunn/authority/testing';
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
 import { renderOutcome } from './outcome.ts';
 import { openRequestsOf } from './requests.ts';
 import { styleOf } from './style.ts';
+import { duration } from './words.ts';
 
 const style = styleOf({ variable: () => undefined }, { terminal: false, columns: 80, write: () => undefined });
 
@@ -60,4 +62,17 @@ test('clients that gave up are told apart from requests that the hold turned awa
   const [headline = '', ...causes] = said({ failed: 4, abandoned: 4 });
   assert.match(headline, /^! admitted/);
   assert.match(causes.join('\n'), /^4 requests failed: the client gave up during the pause[^\n]*$/);
+});
+
+test('the times that a plan names are those that a handover gives', () => {
+  const { plan: sample } = SAMPLE_BUILD;
+  const deadlines = { ...sample.deadlines, relinquishMs: 3_000, stopMs: 7_000 };
+  for (const state of [sample.state, null]) {
+    const plan = { ...sample, state, deadlines };
+    const answer = { ...plan, rollout: { strategy: 'stop-then-start' } } as unknown as PlanAnswer;
+    assert.match(
+      openRequestsOf(answer),
+      new RegExp(`get ${FINISH_MS} ms, then SIGTERM and ${duration(graceMs(plan))}`),
+    );
+  }
 });

@@ -21,7 +21,10 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
   return causes.flatMap(([count, why]) => (count > 0 ? [`${plural(count, 'request')} failed: ${why}.`] : []));
 }
 
-/** What a deployment gives the requests that the old version has begun. */
+/**
+ * What a deployment gives the requests that the old version has begun. The test holds these times against the
+ * authority's, whose import would slow down every command.
+ */
 export function openRequestsOf({ health, state, rollout, route, drainMs, deadlines }: PlanAnswer): string {
   const drain = `drain ${duration(drainMs)}`;
   const isGated = state !== null && (health.kind !== 'idunn' || state.fence === 'tree-empty');

@@ -1,4 +1,5 @@
 import type { OutcomeEvent } from '@idunn/client';
+import { matchesAny, SENTENCES } from '@idunn/client/words';
 import { migrationOutcome } from './migration.ts';
 import { warningLines } from './outcome.ts';
 import { printable } from './print.ts';
@@ -16,12 +17,13 @@ export const seconds = (ms: number): string =>
 /** As Git abbreviates it. */
 export const shortCommit = (revision: string): string => revision.slice(0, 7);
 
+const { note: NOTE } = SENTENCES;
 /** Notes that only explain a phase. Every other note is for the user. */
-const OF_A_PHASE = /^(?:not-applicable$|nothing leaves$|retained: |stamp \d)/;
+const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
 const WITHOUT_NOTES = /^(?:aborting|returning)$/;
 /** The expected pause beside it says the same in a user's words. */
-const WRITE_GAP = /: expected gap \d+ ms$/;
-const IS_WARNING = /^bound, but not asked|will fail/;
+const WRITE_GAP = NOTE.writeGap;
+const WARNINGS = [NOTE.unasked, NOTE.willFail];
 
 /** The warnings and forecasts of a deployment so far. */
 export function noteLines({ phases }: TransactionProgress, style: Style, only?: 'warnings'): string[] {
@@ -30,8 +32,8 @@ export function noteLines({ phases }: TransactionProgress, style: Style, only?: 
       ?.split('; ')
       .filter((part) => !WRITE_GAP.test(part))
       .join('; ');
-    if (!note || OF_A_PHASE.test(note) || WITHOUT_NOTES.test(phase)) return [];
-    if (IS_WARNING.test(note)) return [`  ${style.note(`! ${printable(note)}`)}`];
+    if (!note || matchesAny(note, OF_A_PHASE) || WITHOUT_NOTES.test(phase)) return [];
+    if (matchesAny(note, WARNINGS)) return [`  ${style.note(`! ${printable(note)}`)}`];
     return only === undefined ? [`    ${printable(note)}`] : [];
   });
 }
@@ -50,11 +52,11 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
 
 const DONE: Readonly<Record<string, string>> = { rollback: 'rolled back', restart: 'restarted' };
 
-function headline({ course, request = 'up' }: TransactionProgress, event: OutcomeEvent, style: Style): string {
+function headline({ stageHistory, request = 'up' }: TransactionProgress, event: OutcomeEvent, style: Style): string {
   const signs = signsOf(style);
   const target = style.bold(event.target);
   const commit = event.revision === null ? '' : ` at ${shortCommit(event.revision)}`;
-  const stage = `“${course.failed?.stage ?? 'plan'}”`;
+  const stage = `“${stageHistory.failed?.stage ?? 'plan'}”`;
   const quoted = style.unicode ? stage : stage.replaceAll(/[“”]/g, '"');
   const notDone = `${style.bad(signs.no)} ${target} was not ${DONE[request] ?? 'deployed'}`;
   const hasEarlier = event.incarnation !== null || event.static !== undefined;

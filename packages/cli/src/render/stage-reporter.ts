@@ -43,7 +43,9 @@ export function stageReporter(environment: Environment, start: TransactionProgre
       const before = progress;
       progress = fold(progress, followed);
       if (before.outcome !== null) return;
-      const passed = passedStages(progress.course, progress.outcome).slice(passedStages(before.course, null).length);
+      const passed = passedStages(progress.stageHistory, progress.outcome).slice(
+        passedStages(before.stageHistory, null).length,
+      );
       const noted = noteLines(before, style);
       const lasting = [
         ...passed.filter(isNotable).map((stage) => passedLine(stage, style)),
@@ -76,13 +78,13 @@ function remarkLines(told: Reported, style: Style): string[] {
 
 /** The stage at work with its time and its step. Only what asks something of the reader is never cut. */
 function currentLines(progress: TransactionProgress, nowMs: number, frame: number, columns: number, style: Style) {
-  const { course, ahead, rollout, wait, lost } = progress;
+  const { stageHistory, ahead, rollout, wait, lost } = progress;
   const { spinner } = signsOf(style);
-  const stage = course.stages.at(-1);
-  const isClearing = course.failed !== undefined && stage?.name !== 'roll back';
+  const stage = stageHistory.stages.at(-1);
+  const isClearing = stageHistory.failed !== undefined && stage?.name !== 'roll back';
   const queued = ahead > 0 ? `queued behind ${plural(ahead, 'command')}` : 'queued';
   const name = isClearing ? 'clean up' : (stage?.name ?? queued);
-  const sinceMs = (isClearing ? course.failed?.atMs : stage?.atMs) ?? nowMs;
+  const sinceMs = (isClearing ? stageHistory.failed?.atMs : stage?.atMs) ?? nowMs;
   const time = nowMs - sinceMs < 1_000 ? '' : span(nowMs - sinceMs);
   const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
   const step = isClearing || rollout !== undefined ? undefined : stage?.step;

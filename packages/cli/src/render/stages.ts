@@ -1,4 +1,5 @@
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/client';
+import { matchesAny, SENTENCES } from '@idunn/client/words';
 
 /** The stages that a user knows, in the order in which a deployment can pass them. */
 const STAGES = [
@@ -33,7 +34,7 @@ export interface StageHistory {
   readonly failed?: { readonly stage: StageName; readonly atMs: number };
 }
 
-export const NO_COURSE: StageHistory = { stages: [], migrates: false };
+export const NO_STAGE_HISTORY: StageHistory = { stages: [], migrates: false };
 
 /** A program with state starts only with its grant, so the start lasts until the phase after that. */
 const OF_PHASE: Readonly<Record<string, StageName>> = {
@@ -58,17 +59,18 @@ const OF_PHASE: Readonly<Record<string, StageName>> = {
 };
 
 /** These have no phase of their own: only their waits tell of them. */
-const REHEARSAL = /^the rehearsal /;
-const MIGRATION_REHEARSAL = /^the rehearsal of /;
-const DRAIN = /^slow requests to finish/;
-const LAUNCH = /^the first (?:good reading|signed presence) /;
+const { rehearsal, migrationRehearsal, drain, firstReading, firstPresence, rolloutStage } = SENTENCES.wait;
+const REHEARSAL = [rehearsal, migrationRehearsal];
+const LAUNCH = [firstReading, firstPresence];
+
+const SKIPPED = [SENTENCES.note.notApplicable, SENTENCES.note.retained];
 
 /** The stage of a transaction of which only the present is known, as in a status. */
 export function stageAt(phase: string, wait: WaitNoteAnswer | null, migrates: boolean): StageName | undefined {
-  if (phase === 'sealed' && REHEARSAL.test(wait?.what ?? '')) return 'try on a copy';
-  if (DRAIN.test(wait?.what ?? '')) return 'slow requests';
+  if (phase === 'sealed' && matchesAny(wait?.what ?? '', REHEARSAL)) return 'try on a copy';
+  if (drain.test(wait?.what ?? '')) return 'slow requests';
   const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
-  return migrates && isBeforeStart && !LAUNCH.test(wait?.what ?? '') ? 'migrate' : OF_PHASE[phase];
+  return migrates && isBeforeStart && !matchesAny(wait?.what ?? '', LAUNCH) ? 'migrate' : OF_PHASE[phase];
 }
 
 interface Known {
@@ -77,13 +79,13 @@ interface Known {
   readonly outcome: OutcomeEvent | null;
 }
 
-/** The course after what is known now. A stage is entered once, and never after a later one. */
+/** The history after what is known now. A stage is entered once, and never after a later one. */
 export function advance(
   before: StageHistory,
   { phases, wait, outcome }: Known,
   event: EventAnswer | null,
 ): StageHistory {
-  const migrates = before.migrates || MIGRATION_REHEARSAL.test(wait?.what ?? '');
+  const migrates = before.migrates || migrationRehearsal.test(wait?.what ?? '');
   const stages = [...before.stages];
   let { failed } = before;
   const enter = (name: StageName | undefined, atMs: number): void => {
@@ -98,14 +100,14 @@ export function advance(
   };
   for (const { phase, atMs, note } of phases) {
     if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
-    const isSkipped = OF_PHASE[phase] === 'build' && /^(?:not-applicable$|retained: )/.test(note ?? '');
+    const isSkipped = OF_PHASE[phase] === 'build' && matchesAny(note ?? '', SKIPPED);
     if (!isSkipped) enter(stageAt(phase, null, migrates), atMs);
   }
   const phase = phases.at(-1)?.phase ?? '';
-  if (wait !== null && [REHEARSAL, DRAIN, LAUNCH].some((pattern) => pattern.test(wait.what))) {
+  if (wait !== null && matchesAny(wait.what, [...REHEARSAL, drain, ...LAUNCH])) {
     enter(stageAt(phase, wait, migrates), Date.parse(wait.since));
   }
-  if (wait !== null && phase === 'warming' && / stage \d+/.test(wait.what)) enter('roll out', Date.parse(wait.since));
+  if (wait !== null && phase === 'warming' && rolloutStage.test(wait.what)) enter('roll out', Date.parse(wait.since));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
   // The switch of a site tells only of its directories.

@@ -1,30 +1,27 @@
 import type { WaitNoteAnswer } from '@idunn/client';
+import { matchesAny, SENTENCES } from '@idunn/client/words';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { abridged, span } from './words.ts';
 
-/** The waits that every deployment has, in a user's words. An empty text: the stage says it already. */
-const ORDINARY: readonly (readonly [RegExp, string])[] = [
-  [/^the source and its plan$/, 'reading the commit and its recipe'],
-  [/^the (?:exact tree and its pinned inputs|recipe’s steps and the seal)$/, ''],
-  [/^the rehearsal on a copy/, 'starting the new version on a copy of the data'],
-  [/^the rehearsal of .* on a copy of the state$/, 'migrating a copy of the data, and starting the new version on it'],
-  [/^the backup before [^:]*$/, 'backing up the data'],
-  [
-    /^the first (?:good reading|signed presence) |^act-\S+ to be active(?: under epoch \d+)?$/,
-    'waiting until it is healthy',
-  ],
-  [/^the observer’s (?:acknowledgement|Ready receipt)$/, 'confirming its health'],
-  [/^the observer: it is not admitted yet$/, 'waiting for the daemon to finish its own start'],
-];
+const { wait: WAIT, endsAlone } = SENTENCES;
 
-/** How the daemon says that nobody needs to act. */
-const ENDS_BY_ITSELF = /^(?:it ends by itself|they are (?:cut|ended) at the deadline|the share lapses by itself)/;
+/** The waits that every deployment has, in a user's words. An empty text: the stage says it already. */
+const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
+  [[WAIT.plan], 'reading the commit and its recipe'],
+  [[WAIT.tree, WAIT.seal], ''],
+  [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
+  [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
+  [[WAIT.backup], 'backing up the data'],
+  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is healthy'],
+  [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
+  [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
+];
 
 /** What is going on, if the wait needs nobody; else `null`. */
 export function ordinaryText({ what, remedy }: WaitNoteAnswer): string | null {
-  const known = ORDINARY.find(([pattern]) => pattern.test(what))?.[1];
-  return known ?? (ENDS_BY_ITSELF.test(remedy) ? `waiting for ${printable(abridged(what))}` : null);
+  const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
+  return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${printable(abridged(what))}` : null);
 }
 
 /** Most waits with a deadline are over before this, whatever they are for. */

@@ -1,0 +1,43 @@
+/**
+ * The daemon's sentences by which the command tells stages and ordinary waits apart. Events have no codes for them, so
+ * `tests/house/sentences.test.ts` holds each pattern against what the decisions really say.
+ */
+export const SENTENCES = {
+  /** `what` of a wait. */
+  wait: {
+    plan: /^the source and its plan$/,
+    tree: /^the exact tree and its pinned inputs$/,
+    seal: /^the recipe’s steps and the seal$/,
+    rehearsal: /^the rehearsal on a copy/,
+    migrationRehearsal: /^the rehearsal of .* on a copy of the state$/,
+    drain: /^slow requests to finish/,
+    backup: /^the backup before [^:]*$/,
+    firstReading: /^the first good reading /,
+    firstPresence: /^the first signed presence /,
+    active: /^act-\S+ to be active(?: under epoch \d+)?$/,
+    acknowledgement: /^the observer’s acknowledgement$/,
+    receipt: /^the observer’s Ready receipt$/,
+    observerStart: /^the observer: it is not admitted yet$/,
+    rolloutStage: / stage \d+/,
+  },
+  /** `remedy` of a wait that needs nobody. */
+  endsAlone: {
+    byItself: /^it ends by itself/,
+    cut: /^they are cut at the deadline/,
+    ended: /^they are ended at the deadline/,
+    lapses: /^the share lapses by itself/,
+  },
+  /** `note` of a phase. */
+  note: {
+    notApplicable: /^not-applicable$/,
+    retained: /^retained: /,
+    nothingLeaves: /^nothing leaves$/,
+    stamp: /^stamp \d/,
+    writeGap: /: expected gap \d+ ms$/,
+    unasked: /^bound, but not asked/,
+    willFail: /will fail/,
+  },
+} as const;
+
+export const matchesAny = (text: string, patterns: readonly RegExp[]): boolean =>
+  patterns.some((pattern) => pattern.test(text));

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Decision, type DeployEvidence, decide, type EnginePorts, effectKey } from '@idunn/authority';
+import { SENTENCES } from '@idunn/client/words';
+import { absent, refusal, refused, seen } from '@idunn/kernel';
+import { run, type Scenario, twoDeploys } from '@idunn/simulator';
+
+const ROUTED = { stores: 1, routed: true };
+const ROLLOUT = { by: 'client', stages: [{ share: 25, windowMs: 500 }], minRequests: 1, settleMs: 1 } as const;
+const PASS = { success: 0.5, successDrop: null, clientErrorsRise: null, p95Ratio: null };
+
+function withDeploy(scenario: Scenario, more: Partial<Scenario['deploys'][number]>): Scenario {
+  const third = { target: 'app', atMs: 3_000, behaviour: 'good', revision: 3, ...more } as const;
+  return { ...scenario, deploys: [...scenario.deploys, third] };
+}
+
+const SCENARIOS: readonly Scenario[] = [
+  withDeploy(twoDeploys('good'), { revision: 1, rollback: true }),
+  withDeploy(twoDeploys('good', { ...ROUTED, migration: {} }), { newSchema: true }),
+  twoDeploys('good', { ...ROUTED, attended: true }),
+  {
+    ...twoDeploys('good', { stores: 0, routed: true, rollout: { ...ROLLOUT, pass: PASS } }),
+    answering: { 'good/2': { errorRate: 1 } },
+  },
+  {
+    ...twoDeploys('good', { ...ROUTED, region: true }),
+    home: {
+      target: 'app',
+      moves: [
+        { atMs: 900, what: 'leaves' },
+        { atMs: 1_500, what: 'arrives' },
+      ],
+    },
+  },
+];
+
+/** A request that never ends, and a proxy that holds none and ends no share. */
+const troubled = ({ route, ...ports }: EnginePorts): EnginePorts => ({
+  ...ports,
+  route: {
+    ...route,
+    capabilities: { ...route.capabilities, holdsRequests: false },
+    open: async () => seen(1),
+    drain: async () => seen(1),
+    share: async (name, order) =>
+      order === null || route.share === undefined ? refused(refusal('driver-fault', 'No.')) : route.share(name, order),
+  },
+});
+
+/** The same evidence, with some values in one part replaced. */
+const edited = (
+  evidence: DeployEvidence,
+  part: 'answers' | 'slots',
+  change: (key: string, value: object) => unknown,
+) => ({
+  ...evidence,
+  [part]: JSON.parse(JSON.stringify(evidence[part]), change) as unknown,
+});
+
+/** What the simulator leaves out: a late observer, a late receipt, an unasked variable, and a slow effect. */
+const variants = (evidence: DeployEvidence, decision: Decision): DeployEvidence[] => [
+  { ...evidence, observer: absent },
+  edited(evidence, 'slots', (key, value) => (key === 'ready' ? null : value)),
+  ...(decision.kind === 'persist' && decision.state.phase === 'materialized'
+    ? [edited(evidence, 'answers', (key, value) => (key === 'value' ? withUnasked(value) : value))]
+    : []),
+  ...(decision.kind === 'act' ? [{ ...evidence, running: [effectKey(decision.effect)] }] : []),
+];
+
+const withUnasked = (answer: { plan?: object }): object => ({ ...answer, plan: { ...answer.plan, unasked: ['X'] } });
+
+test('the command recognizes only sentences that the daemon says', async () => {
+  const said = { wait: new Set<string>(), endsAlone: new Set<string>(), note: new Set<string>() };
+  const listening: typeof decide = (tx, evidence) => {
+    const decision = decide(tx, evidence);
+    for (const one of [decision, ...variants(evidence, decision).map((other) => decide(tx, other))]) {
+      if (one.kind === 'wait') {
+        said.wait.add(one.what);
+        said.endsAlone.add(one.remedy);
+      }
+      if (one.kind !== 'persist') continue;
+      for (const { note = '' } of one.entered) for (const part of note.split('; ')) said.note.add(part);
+    }
+    return decision;
+  };
+  for (const scenario of SCENARIOS) {
+    await run(scenario, { decide: listening });
+    await run(scenario, { decide: listening, ports: troubled });
+  }
+  const unsaid = (['wait', 'endsAlone', 'note'] as const).flatMap((kind) =>
+    Object.entries(SENTENCES[kind])
+      .filter(([, pattern]) => ![...said[kind]].some((sentence) => pattern.test(sentence)))
+      .map(([name]) => `${kind}.${name}`),
+  );
+  assert.deepEqual(unsaid, []);
+});
