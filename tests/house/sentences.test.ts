@@ -39,7 +39,7 @@ const troubled = ({ route, ...ports }: EnginePorts): EnginePorts => ({
   ...ports,
   route: {
     ...route,
-    capabilities: { ...route.capabilities, holdsRequests: false },
+    capabilities: { holdsRequests: false, countsOpenRequests: true, identifiesMember: true },
     open: async () => seen(1),
     drain: async () => seen(1),
     share: async (name, order) =>

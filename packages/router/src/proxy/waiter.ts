@@ -15,8 +15,8 @@ export interface WaitOptions {
 }
 
 /**
- * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time and
- * the room of a hold stay its own after the switch, where it may still have to wait for a connection.
+ * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time
+ * and the room of a hold stay its own after the switch, where it may still have to wait for a connection.
  */
 export class Waiter {
   readonly #route: ServingRoute;
