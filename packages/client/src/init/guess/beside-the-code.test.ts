@@ -99,5 +99,6 @@ test('without a health path, / may lead to a login', () => {
 test('a native package is compiled with the headers of the Node that runs it', () => {
   const native = { ...node(''), 'package.json': '{"dependencies":{"sqlite3":"5"}}' };
   assert.deepEqual(proposedFor(native, {}, { nodeDirectory: '/n' }).buildVariables, { npm_config_nodedir: '/n' });
+  assert.equal(proposedFor(native).steps[0]?.timeoutMs, 1_800_000);
   assert.deepEqual(proposedFor(node(''), {}, { nodeDirectory: '/n' }).buildVariables, {});
 });

@@ -9,6 +9,7 @@ import { commandOf, type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
 
 const BUILD_MS = 600_000;
+const COMPILE_MS = 1_800_000;
 /** Test runners that need a browser, or that wait for changes. */
 const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--watch\b/;
 
@@ -46,7 +47,7 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
       ...(cache === null ? {} : { cache }),
     };
-    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
+    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: isNative(facts) ? COMPILE_MS : BUILD_MS, ...more });
     guesses.push({ what: `${argv.join(' ')} installs the packages`, because: 'package.json has dependencies' }, guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
@@ -76,11 +77,12 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
 
 /** Packages that node-gyp compiles where it gets no prebuilt file. */
 const NATIVE = /^(?:(?:better-|connect-)?sqlite3|bcrypt|argon2|canvas|node-pty|re2|leveldown)$/;
+const isNative = (facts: Facts): boolean =>
+  Object.keys(manifestOf(facts)?.dependencies ?? {}).some((name) => NATIVE.test(name));
 
 /** Without this variable, node-gyp downloads Node's headers from a host that is no registry. */
 function headers(facts: Facts): Readonly<Record<string, string>> {
-  const isNative = Object.keys(manifestOf(facts)?.dependencies ?? {}).some((name) => NATIVE.test(name));
-  return isNative && facts.nodeDirectory !== undefined ? { npm_config_nodedir: facts.nodeDirectory } : {};
+  return isNative(facts) && facts.nodeDirectory !== undefined ? { npm_config_nodedir: facts.nodeDirectory } : {};
 }
 
 function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {
