@@ -6,11 +6,12 @@ import { pointsTried } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
+type Alteration = 'added' | 'changed' | 'missing';
 const ROUTED: TargetShape = { stores: 1, routed: true };
 const [ALTERED_MS, LOOKED_MS, MENDED_MS] = [800, 4_000, 5_000];
 
 /** The first release is altered while it serves. A change is undone later; added files are Idunn's to move. */
-async function runAltered(scenario: Scenario, how: 'added' | 'changed') {
+async function runAltered(scenario: Scenario, how: Alteration, mendedMs = MENDED_MS) {
   const simulation = new Simulation(scenario);
   const { world, time } = simulation;
   const begunMs = time.nowMs;
@@ -20,7 +21,7 @@ async function runAltered(scenario: Scenario, how: 'added' | 'changed') {
     world.altered.set([...world.releases.keys()][0] ?? '', how);
   });
   time.after(LOOKED_MS, () => void (seen.incidents = simulation.engine?.incidents().map(({ code }) => code) ?? []));
-  if (how === 'changed') time.after(MENDED_MS, () => world.altered.clear());
+  if (how === 'changed') time.after(mendedMs, () => world.altered.clear());
   const report = await simulation.run();
   const [first, ...later] = world.ledger.of('started');
   const startsMs = later.flatMap(({ sealed, atMs }) => (sealed === first?.sealed ? atMs - begunMs : []));
@@ -28,11 +29,11 @@ async function runAltered(scenario: Scenario, how: 'added' | 'changed') {
     .of('durable')
     .flatMap(({ mutations }) => mutations.flatMap(({ next }) => Reflect.get(Object(next), 'result') ?? []));
   const serves = world.processes.get(world.route('app')?.members[0]?.activation ?? '')?.alive === true;
-  return { ...report, ...seen, startsMs, serves, result: results.at(-1) as unknown };
+  return { ...report, ...seen, startsMs, serves, results: results as unknown[], result: results.at(-1) as unknown };
 }
 
 /** The calm run, and one with a crash at each point after the alteration. */
-async function* withCrashes(scenario: Scenario, how: 'added' | 'changed') {
+async function* withCrashes(scenario: Scenario, how: Alteration) {
   const calm = await runAltered(scenario, how);
   yield calm;
   for (const crashAt of pointsTried(calm.pointsBefore + 1, calm.points, STRIDE)) {
@@ -52,9 +53,10 @@ for (const [what, shape] of [
   });
 }
 
-test('I9: added files are set aside, and the restart follows', async () => {
-  for await (const { violations, startsMs, world, serves } of withCrashes(diesOnce('good', GATED), 'added')) {
-    assert.deepEqual([violations, world.altered.size, serves], [[], 0, true]);
+test('I9: added files are set aside, the restart follows, and an incident says so', async () => {
+  for await (const run of withCrashes(diesOnce('good', GATED), 'added')) {
+    const { violations, startsMs, world, incidents, serves } = run;
+    assert.deepEqual([violations, world.altered.size, incidents, serves], [[], 0, ['release-files-added'], true]);
     assert.ok(Math.min(...startsMs) < LOOKED_MS);
   }
 });
@@ -73,16 +75,53 @@ test('I2, I7: an operator’s restart of a changed release is refused, and the s
   }
 });
 
+test('I7: an operator’s restart of a release that is gone stops nothing', async () => {
+  const scenario = ordering('restart', diesOnce('good', GATED), 1_000);
+  for await (const { violations, result, startsMs, serves } of withCrashes(scenario, 'missing')) {
+    assert.partialDeepStrictEqual(result, { outcome: 'rejected', refusal: { code: 'release-missing' } });
+    assert.deepEqual([violations, startsMs, serves], [[], [], true]);
+  }
+});
+
+for (const [what, shape] of [
+  ['that compares rows', ROUTED],
+  ['behind a gate', GATED],
+  ['without state', { stores: 0, routed: true, attended: true }],
+] as const) {
+  test(`I7: a restart moves added files only once a program ${what} has ended`, async () => {
+    const scenario = ordering('restart', diesOnce('good', shape), 1_000);
+    for await (const { violations, world, result, serves } of withCrashes(scenario, 'added')) {
+      assert.deepEqual([violations, [...world.setAside.values()], serves], [[], [[]], true]);
+      assert.partialDeepStrictEqual(result, { outcome: 'admitted', warnings: ['An added file was moved.'] });
+    }
+  });
+}
+
 test('a rollback sets added files aside, and says so', async () => {
   const { violations, result } = await runAltered(ordering('rollback', twoDeploys('good'), 1_000), 'added');
   assert.deepEqual(violations, []);
   assert.partialDeepStrictEqual(result, { outcome: 'admitted', warnings: ['An added file was moved.'] });
 });
 
-test('I2: after a failed deployment the old build returns only as it was sealed', async () => {
+function failingSecond(): Scenario {
   const { deploys, ...rest } = twoDeploys('exits-at-start', ALONE);
-  const scenario = { ...rest, deploys: deploys.map((one, index) => ({ ...one, atMs: 10 + 1_000 * index })) };
-  const { violations, startsMs, incidents, serves } = await runAltered(scenario, 'changed');
+  return { ...rest, deploys: deploys.map((one, index) => ({ ...one, atMs: 10 + 1_000 * index })) };
+}
+
+test('I2: after a failed deployment the old build returns only as it was sealed', async () => {
+  const { violations, startsMs, incidents, serves } = await runAltered(failingSecond(), 'changed');
   assert.deepEqual([violations, incidents, serves], [[], ['release-altered'], true]);
   assert.ok(Math.min(...startsMs) >= MENDED_MS);
+});
+
+test('a return that an altered release keeps past its deadline names that cause', async () => {
+  const { results } = await runAltered(failingSecond(), 'changed', 120_000);
+  assert.partialDeepStrictEqual(results, [{ outcome: 'operator-required', refusal: { code: 'release-altered' } }]);
+  assert.doesNotMatch(JSON.stringify(results), /never stayed up/);
+});
+
+test('a return says that it has set added files aside', async () => {
+  const { violations, result } = await runAltered(failingSecond(), 'added');
+  assert.deepEqual(violations, []);
+  assert.partialDeepStrictEqual(result, { outcome: 'rolled-back', warnings: ['An added file was moved.'] });
 });

@@ -49,6 +49,7 @@ export function applyPersist(
     ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
     ...stagingAfter(decision),
     ...(decision.pause && { pause: decision.pause }),
+    ...(decision.stopsFirst && { stopsFirst: true }),
     begunAt,
     state: decision.state,
     since: decision.entered.length === 0 ? tx.since : now,
@@ -90,14 +91,14 @@ function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 's
   return staging === undefined ? {} : { staging };
 }
 
-/** Nobody may be watching when a rollout fails, hours after its command. */
+/** Nobody may be watching when a rollout fails. That incident lasts until the next command, like one of added files. */
 function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
   const hasFailed = state.phase === 'returning' || (state.phase === 'aborting' && state.outcome === 'aborted');
   if (hasFailed && isShared(tx) && state.why.code !== 'expired-by-operator') {
     return { ...target, abortedRollout: `${tx.id} was aborted, ${state.why.code}: ${state.why.reason}` };
   }
-  if (target.abortedRollout === undefined || tx.state.phase !== 'queued' || state.phase !== 'planned') return target;
-  const { abortedRollout: _, ...cleared } = target;
+  if (tx.state.phase !== 'queued' || state.phase !== 'planned') return target;
+  const { abortedRollout: _, addedFiles: _told, ...cleared } = target;
   return cleared;
 }
 

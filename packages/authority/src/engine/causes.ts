@@ -9,11 +9,12 @@ export function causesOf(
   faults: ReadonlyMap<IncidentCode, string>,
   concerns: readonly Concern[],
   runs: Iterable<Pick<TransactionRun, 'tx' | 'waiting'>>,
-  { cut, abortedRollout }: Pick<TargetRecord, 'cut' | 'abortedRollout'> = {},
+  { cut, abortedRollout, addedFiles }: Pick<TargetRecord, 'cut' | 'abortedRollout' | 'addedFiles'> = {},
 ): Causes {
   const causes = new Map(faults);
   if (cut?.why !== undefined) causes.set('operator-required', `${cut.why.reason} ${cut.why.remedy}`);
   if (abortedRollout !== undefined) causes.set('rollout-aborted', abortedRollout);
+  if (addedFiles !== undefined) causes.set('release-files-added', addedFiles);
   for (const { code, detail } of concerns) causes.set(code, detail);
   for (const { tx, waiting } of runs) {
     if (waiting?.wait.incident !== undefined) {

@@ -57,7 +57,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return ok({ release, stepsMs });
     }
     case 'check-release':
-      return (await machine.release.check?.(effect.release, signal)) ?? unfit(effect);
+      return (await machine.release.check?.(effect.release, effect.added, signal)) ?? unfit(effect);
     case 'compare-contracts':
       return compareContracts(context, effect);
     case 'rehearse':

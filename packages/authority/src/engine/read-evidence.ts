@@ -57,7 +57,8 @@ export function readingsOf(
   // A reader of the rows would be in the way of a migration that needs its database alone.
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
-  const stops = plan !== null && (standsAlone(plan) || tx.migration !== undefined) && isToStart(tx);
+  const stops =
+    plan !== null && (standsAlone(plan) || tx.migration !== undefined || tx.stopsFirst === true) && isToStart(tx);
   // Rows are taken over only while nothing runs.
   const adopts =
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);

@@ -36,6 +36,7 @@ export const INCIDENT_CODES = [
   'proxy-unreachable',
   'region-trouble',
   'release-altered',
+  'release-files-added',
   'release-revoked',
   'removal-incomplete',
   'restart-overdue',

@@ -37,6 +37,8 @@ export const handoverSchema = z.strictObject({
   echoed: z.array(nameSchema).max(64).readonly(),
   /** A migration lies between fence and grant: the predecessors end before it, and the successor starts after it. */
   migrates: z.literal(true).exactOptional(),
+  /** As the transaction's: the predecessors end before the successor starts, whatever their plans allow. */
+  stopsFirst: z.literal(true).exactOptional(),
   /** The Ready receipt that the route was published on, once that is recorded. */
   receipt: heldReceiptSchema.nullable().exactOptional(),
 });

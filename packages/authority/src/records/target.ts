@@ -79,6 +79,8 @@ export const targetSchema = z.strictObject({
   explicitWaits: z.exactOptional(z.array(nameSchema).max(8).readonly()),
   /** A restart was refused because the release's files had changed. It counts while this activation is on duty. */
   altered: z.strictObject({ activation: nameSchema, detail: z.string() }).exactOptional(),
+  /** What an automatic restart did with added files. It keeps an incident open until the next command begins. */
+  addedFiles: z.exactOptional(z.string()),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

@@ -173,6 +173,8 @@ export const transactionSchema = z.strictObject({
   /** Absent unless the incumbent has a route and stops before the candidate starts. */
   pause: pauseSchema.exactOptional(),
   warnings: warningsSchema.exactOptional(),
+  /** A restart found added files in the release. They are moved between the incumbent's end and the next start. */
+  stopsFirst: z.literal(true).exactOptional(),
   /** Absent unless a policy gave the deployment stages. It changes in one commit with the rollout's record. */
   staging: z.enum(['stages', 'promoting', 'skipped']).exactOptional(),
   /** When the state's phase was entered, and the clock of its deadline. */

@@ -35,8 +35,8 @@ const releaseOn = ({ release: own, packages: { store } }: Drivers, { release }: 
   ...own,
   materialize: (...asked) => release.materialize(...asked),
   installed: (digest) => release.installed(digest),
-  check: async (digest, signal) =>
-    (await release.check?.(digest, signal)) ??
+  check: async (digest, added, signal) =>
+    (await release.check?.(digest, added, signal)) ??
     refused(refusal('agent-too-old', 'The agent of its machine is too old for that.')),
   async seal(plan, signal, progress) {
     const sealed = await release.seal(plan, signal, progress);

@@ -54,8 +54,8 @@ export const release: CallRows<CarriedRelease> = {
     fits: (found, [asked]) => !found.ok || (found.value.release === asked && isWhole(found.value)),
   },
   check: {
-    args: z.tuple([digest]),
-    answer: outcome(object({ setAside: text.nullable() })),
+    args: z.tuple([digest, z.enum(['move', 'leave'])]),
+    answer: outcome(object({ setAside: text.nullable(), left: text.exactOptional() })),
     about: () => ({}),
     long: 'shared',
     optional: true,

@@ -11,7 +11,6 @@ import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
 import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { digestFile, removeTree } from './files.ts';
-import { SET_ASIDE_LIMIT } from './release-check.ts';
 import { createReleaseStore, releaseDirectory } from './release-store.ts';
 import { createStages } from './stages.ts';
 
@@ -68,8 +67,21 @@ test('I2: added files are moved aside, and the release is whole again', async (t
   valueOf(await store.verify(release));
   assert.equal(await readFile(join(batches, '1/server/db.sqlite3'), 'utf8'), 'server/db.sqlite3');
   assert.equal((await stat(join(root, 'server'))).mode & 0o777, 0o555);
-  await store.remove(release);
-  assert.deepEqual(await readdir(dirname(batches)), []);
+});
+
+test('a check can leave added files where they are', async (t) => {
+  const { store, release, root, write } = await installed(t);
+  await write('server/upload', '');
+  assert.match(valueOf(await store.check(release, 'leave')).left ?? '', /^server\/upload was added/);
+  assert.ok((await stat(join(root, 'server/upload'))).isFile());
+});
+
+test('every check tells of moved files until they are deleted', async (t) => {
+  const { store, release, batches, write } = await installed(t);
+  await write('server/upload', '');
+  for (const _ of [1, 2]) assert.ok(valueOf(await store.check(release)).setAside?.includes(batches));
+  await rm(batches, { recursive: true });
+  assert.deepEqual(valueOf(await store.check(release)), { setAside: null });
 });
 
 test('an added database is never moved, because the program would begin with an empty one', async (t) => {
@@ -79,14 +91,14 @@ test('an added database is never moved, because the program would begin with an 
   assert.ok((await stat(join(root, 'server/db.sqlite3'))).isFile());
 });
 
-test('the first batch of added files outlasts a program that adds some at every start', async (t) => {
+test('moved files are never deleted, not even with their release', async (t) => {
   const { store, release, batches, write } = await installed(t);
-  for (let start = 1; start <= SET_ASIDE_LIMIT + 3; start++) {
+  for (let start = 1; start <= 13; start++) {
     await write('server/db.sqlite3', `${start}`);
     valueOf(await store.check(release));
   }
-  const kept = (await readdir(batches)).map(Number).toSorted((a, b) => a - b);
-  assert.deepEqual(kept, [1, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+  await store.remove(release);
+  assert.equal((await readdir(batches)).length, 13);
 });
 
 test('I2: a changed or missing file is refused, whatever else was added, until it is put back', async (t) => {

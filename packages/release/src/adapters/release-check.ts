@@ -2,11 +2,8 @@ import { createHash } from 'node:crypto';
 import { constants, lstatSync, readdirSync } from 'node:fs';
 import { chmod, lstat, mkdir, open, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { absentAsNull, removeTree } from './files.ts';
+import { absentAsNull } from './files.ts';
 import { giveWay } from './give-way.ts';
-
-/** Of each release, the first batch of added files is kept, which most likely holds data, and the newest others. */
-export const SET_ASIDE_LIMIT = 10;
 
 const SQLITE_HEADER = 'SQLite format 3\0';
 const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
@@ -65,7 +62,6 @@ export async function setAside(root: string, paths: readonly string[], batches: 
     .filter((name) => /^\d+$/.test(name))
     .map(Number)
     .toSorted((a, b) => a - b);
-  for (const number of earlier.slice(1, 2 - SET_ASIDE_LIMIT)) await removeTree(join(batches, `${number}`));
   const batch = join(batches, `${(earlier.at(-1) ?? 0) + 1}`);
   for (const [directory, inside] of Map.groupBy(paths, dirname)) {
     await mkdir(join(batch, directory), { recursive: true, mode: 0o700 });

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { canonicalJson, type Digest, digestBytes, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import { hasOnlyAdditions, type ReleaseCheck } from '../ports/release-port.ts';
+import { type AddedFiles, hasOnlyAdditions, type ReleaseCheck } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseStorePort } from '../ports/stage-port.ts';
 import { readReleaseRecord } from '../seal/record.ts';
@@ -19,7 +19,7 @@ export const RECORD = 'release.json';
 export const PROVENANCE = 'provenance.json';
 /** Which release a plan was sealed as; only a short cut, made again when it is lost. */
 const PLANS = 'plans';
-/** Files that were added to a release. They last as long as it does. */
+/** Files that were added to a release. They may be a user's data, so only a person deletes them. */
 const SET_ASIDE = 'set-aside';
 
 export interface ReleaseStoreOptions {
@@ -50,7 +50,6 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     await chmod(root, 0o700).catch(absentAsNull);
     await rm(join(root, RECORD), { force: true });
     await removeTree(root);
-    await removeTree(releaseDirectory(join(directory, SET_ASIDE), release));
     if (fingerprints !== undefined) await rm(releaseDirectory(fingerprints, release), { force: true });
     for (const name of (await readdir(join(directory, PLANS)).catch(absentAsNull)) ?? []) {
       const file = join(directory, PLANS, name);
@@ -61,7 +60,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
   return {
     verify,
     remove,
-    check: (release) => inTurn(release, () => check(release)),
+    check: (release, added) => inTurn(release, () => check(release, added)),
 
     async install(release, provenance, stage, specs) {
       const root = releaseDirectory(directory, release.release);
@@ -106,13 +105,14 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
   };
 
   /** Reads the files' content only if their fingerprint is not the one that was noted. */
-  async function check(release: Digest): Promise<Outcome<ReleaseCheck>> {
+  async function check(release: Digest, wanted: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
     const root = releaseDirectory(directory, release);
+    const batches = releaseDirectory(join(directory, SET_ASIDE), release);
     const noted = fingerprints && (await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null));
     // Taken before the content is read, so that a change in between shows at the next check.
     const stamps = await stampsOf(root);
     if (stamps.size === 0) return missing(release);
-    if (fingerprintOf(stamps) === noted) return ok({ setAside: null });
+    if (fingerprintOf(stamps) === noted) return ok({ setAside: await movedEarlier(batches) });
     const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
     if (text === null) return altered(root, release, `${RECORD} is missing`);
     const artifacts = readReleaseRecord(text)?.artifacts ?? [];
@@ -127,15 +127,15 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     // A directory beside the artifacts moves as a whole.
     const isMovedAlong = (path: string): boolean => path.includes('/') && !sealed.has(path.slice(0, path.indexOf('/')));
     const added = [...stamps.keys()].filter((path) => !sealed.has(path) && !isMovedAlong(path));
-    if (added.length === 0) return ok({ setAside: null });
+    if (added.length === 0) return ok({ setAside: await movedEarlier(batches) });
     const database = await databaseAmong(root, added);
     if (database !== null) {
       return altered(root, release, `the database ${database} was added, and belongs in a [[state.store]]`);
     }
-    const batch = await setAside(root, added, releaseDirectory(join(directory, SET_ASIDE), release));
     const what = added.length === 1 ? `${added[0]} was` : `${added[0]} and ${added.length - 1} more files were`;
-    const advice = 'A program keeps its data in a [[state.store]], and its caches in service.scratch.';
-    return ok({ setAside: `${what} added to the sealed release, and moved to ${batch}. ${advice}` });
+    const found = `${what} added to the sealed release`;
+    if (wanted === 'leave') return ok({ setAside: null, left: found });
+    return ok({ setAside: `${found}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
   }
 
   /** Without the note the next check is only slower. */
@@ -178,6 +178,16 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     for (const path of ordered.toReversed()) await chmod(path, 0o555);
     return ok([...files.filter(({ file }) => file.link === undefined).map(({ to }) => to), ...ordered]);
   }
+}
+
+const ADVICE =
+  'The program no longer sees what is there: save what you need, and delete it. A program keeps its data in a ' +
+  '[[state.store]], and its caches in service.scratch.';
+
+/** The daemon may have died between a move and its record, so every later check tells of it too. */
+async function movedEarlier(batches: string): Promise<string | null> {
+  const names = (await readdir(batches).catch(absentAsNull)) ?? [];
+  return names.length === 0 ? null : `Files that were added to the sealed release are still in ${batches}. ${ADVICE}`;
 }
 
 async function verifyRelease(root: string, release: Digest, digests: DigestMemo): Promise<Outcome<SealedRelease>> {

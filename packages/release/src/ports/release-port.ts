@@ -34,9 +34,15 @@ export interface PlanOrder {
   readonly retained?: { readonly plan: AnyPlan; readonly release: Digest };
 }
 
-/** Every sealed file is as it was. `setAside`: says which other files were there, and where they are now. */
+/** What a check does with files that were added to a release. They stay where a program may be using them. */
+export type AddedFiles = 'move' | 'leave';
+
+/** Every sealed file is as it was. */
 export interface ReleaseCheck {
+  /** Says where added files were moved, by this check or an earlier one, until somebody deletes them there. */
   readonly setAside: string | null;
+  /** Names the added files that are still in the release, as a sentence without its full stop. */
+  readonly left?: string;
 }
 
 /** A release was refused only for files that were added to it, which a check sets aside. */
@@ -80,8 +86,8 @@ export interface ReleasePort {
   declare?(request: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<Declaration>>;
   /** The installed release, verified against its completion record; refused when missing or altered (F13). */
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
-  /** Before a release starts again: moves added files out of it, and refuses it if a sealed one differs (I2). */
-  check?(release: Digest, signal: AbortSignal): Promise<Outcome<ReleaseCheck>>;
+  /** Before a release starts again: finds added files, and refuses it if a sealed one differs (I2). */
+  check?(release: Digest, added: AddedFiles, signal: AbortSignal): Promise<Outcome<ReleaseCheck>>;
   /** Deletes stages and releases that no record names, keeping `keep` (F4). */
   collect(keep: readonly Digest[], before?: BeforeCollect): Promise<void>;
 }

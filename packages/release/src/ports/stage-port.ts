@@ -2,7 +2,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
-import type { ReleaseCheck } from './release-port.ts';
+import type { AddedFiles, ReleaseCheck } from './release-port.ts';
 import type { StageId } from './source-port.ts';
 
 /** The authority-owned stages on this machine. */
@@ -40,7 +40,7 @@ export interface ReleaseStorePort {
   /** The completion record after every byte was compared with it (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
   /** As `ReleasePort.check`. */
-  check(release: Digest): Promise<Outcome<ReleaseCheck>>;
+  check(release: Digest, added?: AddedFiles): Promise<Outcome<ReleaseCheck>>;
   /** The completion record alone, unverified; `null` if there is none. */
   record?(release: Digest): Promise<SealedRelease | null>;
   /** The release that was sealed under this plan, if it is remembered. */

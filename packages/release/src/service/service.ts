@@ -218,7 +218,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),
 
-    check: (release) => orDiskRefusal('Checking the release', () => ports.releases.check(release)),
+    check: (release, added) => orDiskRefusal('Checking the release', () => ports.releases.check(release, added)),
 
     async collect(keep, before) {
       await collector.collect(keep, before);

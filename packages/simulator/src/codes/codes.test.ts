@@ -51,6 +51,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'batch-unknown': 'the answer to a cancel of a batch; batches.test.ts reaches it',
   'fleet-ending': 'the daemon answers it, and a batch asks again',
   'release-altered': 'these courses alter no release; altered.test.ts reaches it',
+  'release-files-added': 'these courses alter no release; altered.test.ts reaches it',
   'schedule-conflict': 'the answer to a batch; batches.test.ts reaches it',
   'schedule-missed': 'these courses have no batch; batches.test.ts reaches it',
   'binding-missing': 'the daemon reports it; the simulated world has no binding files',

@@ -75,10 +75,14 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         const sealed = [...world.plans.values()].map(sealedFor).find((one) => one.release === release);
         return sealed === undefined ? refused(refusal('driver-fault', 'There is no such release.')) : ok(sealed);
       }),
-    check(release) {
+    check(release, added) {
       const check = (): Outcome<ReleaseCheck> => {
-        if (world.altered.get(release) === 'changed') return refused(refusal('release-altered', 'A file differs.'));
-        return ok({ setAside: world.altered.delete(release) ? 'An added file was moved.' : null });
+        const how = world.altered.get(release);
+        if (how === 'changed') return refused(refusal('release-altered', 'A file differs.'));
+        if (how === 'missing') return refused(refusal('release-missing', 'The simulated release was deleted.'));
+        if (how === 'added' && added === 'leave') return ok({ setAside: null, left: 'A file was added' });
+        if (world.altered.delete(release)) world.setAside.set(release, runningFrom(world, release));
+        return ok({ setAside: world.setAside.has(release) ? 'An added file was moved.' : null });
       };
       // The check of a whole release changes nothing, so a crash around it is one between two other effects.
       if (world.altered.has(release)) return life.effect('check-release', check);
@@ -94,4 +98,10 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
       }
     },
   };
+}
+
+function runningFrom({ processes, releases, refs }: World, release: Digest): readonly string[] {
+  const ref = refs.get(releases.get(release)?.revision ?? '');
+  if (ref === undefined) throw new Error(`${release} was built from no ref`);
+  return [...processes].flatMap(([activation, one]) => (one.alive && one.ref === ref ? activation : []));
 }

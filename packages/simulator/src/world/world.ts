@@ -72,8 +72,10 @@ export class World {
   readonly refs = new Map<string, string>();
   /** The sealed releases that are installed. */
   readonly releases = new Map<string, SealedRelease>();
-  /** Releases whose files differ from their seal: some were only added, or a sealed one has changed. */
-  readonly altered = new Map<string, 'added' | 'changed'>();
+  /** Releases whose files differ from their seal: some were only added, a sealed one has changed, or all are gone. */
+  readonly altered = new Map<string, 'added' | 'changed' | 'missing'>();
+  /** Releases of which added files were moved, with the programs that ran from them at that moment. */
+  readonly setAside = new Map<string, readonly string[]>();
   readonly revocations = new Map<string, ReleaseRecord>();
   readonly collected: (readonly string[])[] = [];
   readonly states = new Map<string, StateRoot>();

@@ -60,7 +60,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (state.phase === 'activation-issued') {
     yield* passStartGate(at);
     // Their handover begins from here.
-    if (tx.migration !== undefined || stopsFirst(e, plan)) {
+    if (tx.migration !== undefined || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
     }
@@ -68,7 +68,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
-  if (state.phase === 'activation-issued' && stopsFirst(e, plan)) return yield* prepareStop(at);
+  if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
   if (next.kind === 'spent') return issue(tx, e, subject);

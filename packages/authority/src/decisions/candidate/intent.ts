@@ -63,7 +63,8 @@ export function* awaitManager(at: CandidateContext): Steps {
 export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal | null {
   if (tx.request.kind === 'continuity') return null;
   const incumbents = incumbentsOf(e);
-  const ending = endsFirst(e, plan, incumbents) ? incumbents.map(({ document }) => document.activation) : [];
+  const ending =
+    tx.stopsFirst || endsFirst(e, plan, incumbents) ? incumbents.map(({ document }) => document.activation) : [];
   for (const id of [launch.id, ...ending]) {
     const { process } = slotOf(e, id);
     if (process.kind === 'seen' && process.value.unanswered !== undefined) {
@@ -86,7 +87,7 @@ export function isRestarting(
 /** A deployment that is not frozen asks a restart to give way, so that a failing release can always be replaced. */
 export function* awaitRestart(at: CandidateContext): Steps {
   const { tx, e } = at;
-  if (!isRestarting(tx, e, endsFirst(e, at.plan, incumbentsOf(e)))) return;
+  if (!isRestarting(tx, e, tx.stopsFirst ?? endsFirst(e, at.plan, incumbentsOf(e)))) return;
   const { takenBy, restart, awaitedBy } = e.target;
   const owner = takenBy === null ? `${restart}, which is being cleared away` : `${takenBy}, which owns the target`;
   if (isRestart(tx) || awaitedBy === tx.id) yield lookAgain(at, owner);
@@ -124,6 +125,7 @@ export function recordIntent(at: CandidateContext, lease: FreeLease | null, echo
     move: lease === null ? null : { from: lease.row, to: to ?? lease.row },
     origin: lease?.row ?? null,
     echoed,
+    ...(tx.stopsFirst && { stopsFirst: true }),
   };
   return enter(
     { phase: 'incumbent-fenced', passage: handover, stuck: null },

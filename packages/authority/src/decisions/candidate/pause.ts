@@ -16,7 +16,7 @@ export function pauseOf(
 ): ExpectedPause | undefined {
   const incumbents = incumbentsOf(e);
   if (plan.route === null || incumbents.length === 0) return undefined;
-  if (tx.migration === undefined && !endsFirst(e, plan, incumbents)) return undefined;
+  if (tx.migration === undefined && !tx.stopsFirst && !endsFirst(e, plan, incumbents)) return undefined;
   const holdMs = can(e).holdsRequests ? holdMsFor(plan, measuredMs, e.target.explicitWaits) : 0;
   return { expectedMs: measuredMs === null ? null : Math.ceil(measuredMs), holdMs };
 }

@@ -18,7 +18,7 @@ import { passContracts } from '../checks/contracts.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { whyNotBeside } from '../checks/graph.ts';
 import { isRevoked, whySourceRevoked } from '../checks/permit.ts';
-import { checkFiles } from '../checks/release-files.ts';
+import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from '../checks/release-files.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
@@ -191,13 +191,27 @@ function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Dep
   if (tx.request.kind === 'up') return;
   const files = yield* checkFiles(e, subject, planOf(e, subject.plan), tx.id);
   if (!files.ok) return yield fail(files.refusal);
-  if (files.value.warnings !== undefined && tx.warnings === undefined) yield persist(tx.state, files.value);
+  yield* recordWarning(tx, files.value);
+}
+
+/** After a change of secrets the plan that serves is sealed again. That would move added files from under it (I7). */
+function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Digest): Fallible {
+  const { admitted } = e.target;
+  if (admitted?.plan !== digest || isGone(e, admitted.document.activation)) return;
+  const plan = planOf(e, digest);
+  const added = yield* checkServingFiles(e, admitted, plan, tx.id);
+  if (!added.ok || added.value === null) return;
+  const { target } = plan;
+  const commands = isSharedByReplicas(e, admitted, plan) ? `down ${target} and idunn up` : 'restart';
+  const remedy = `Run idunn ${commands} ${target}. Idunn then sets added files aside, and reads the secrets again.`;
+  yield fail(refusal('release-altered', `${added.value}, and its program still runs.`, { remedy }));
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const plan = planOf(e, state.plan);
   const untilMs = deadlineMs(tx, 'sealed', plan);
   if (isPast(e, untilMs)) yield fail(outOfTime('The build was not sealed in time.', plan, 'sealMs'));
+  yield* passServingFiles(tx, e, state.plan);
   const what = 'the recipe’s steps and the seal';
   const { release, stepsMs } = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
   const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });

@@ -1,4 +1,5 @@
 import type { Plan } from '@idunn/release';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import { heldApart, incumbentsOf, runsBeside, unprovableEnd, untakeable } from '../checks/lease-at-hand.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -19,8 +20,8 @@ import {
 import { prepareLease } from './launch.ts';
 
 /** The candidate cannot overlap, and an incumbent or a stranger runs or holds the lease. */
-export const stopsFirst = (e: DeployEvidence, plan: Plan): boolean =>
-  standsAlone(plan) && (incumbentsOf(e).length > 0 || isHeldBySomebody(e) || runsBeside(e) !== null);
+export const stopsFirst = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): boolean =>
+  (tx.stopsFirst ?? standsAlone(plan)) && (incumbentsOf(e).length > 0 || isHeldBySomebody(e) || runsBeside(e) !== null);
 
 const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
   rows.kind === 'seen' && Object.values(rows.value).some(({ activation }) => activation !== null);

@@ -8,7 +8,7 @@ import { decideBy } from '../steps/steps.ts';
 import { refusedWith } from '../testing/follow.ts';
 import { checkFiles, RELEASE_CHECK_MS } from './release-files.ts';
 
-const effect = { kind: 'check-release', release: INCUMBENT.release, round: 'first' } as const;
+const effect = { kind: 'check-release', release: INCUMBENT.release, added: 'move', round: 'first' } as const;
 const capabilities = { ...DEFAULT_CAPABILITIES, checksReleases: true };
 const check = (more: Partial<DeployEvidence>, round = 'first') =>
   decideBy(checkFiles(evidence({ capabilities, ...more }), INCUMBENT, OLD.plan, round));
@@ -26,4 +26,13 @@ test('I2, I9: only a difference that was seen keeps a release from starting', ()
     /"ok":false.*idunn down app/,
   );
   assert.match(JSON.stringify(check({ answers: refusedWith(effect, 'agent-too-old') })), /"ok":true.*not compared/);
+});
+
+test('added files stay while other replicas run from the release, and the warning says what to do', () => {
+  const leaving = { ...effect, added: 'leave' } as const;
+  const replicated = (more: Partial<DeployEvidence>) =>
+    decideBy(checkFiles(evidence({ capabilities, ...more }), INCUMBENT, { ...OLD.plan, replicas: 2 }, 'first'));
+  assert.deepEqual(replicated({}), act(leaving));
+  const answers = answered([leaving, { setAside: null, left: 'upload was added' }]);
+  assert.match(JSON.stringify(replicated({ answers })), /"ok":true.*upload was added.*idunn down app/);
 });

@@ -1,7 +1,10 @@
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import type { AddedFiles, Plan, ReleaseCheck } from '@idunn/release';
+import { isFurther } from '../../model/replica-name.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { type Act, act } from '../steps/decision.ts';
+import { onDuty } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { type Act, act, persist } from '../steps/decision.ts';
 import { type CommonEvidence, can } from '../steps/evidence.ts';
 import { ask, type Steps } from '../steps/steps.ts';
 
@@ -9,8 +12,12 @@ import { ask, type Steps } from '../steps/steps.ts';
 export const RELEASE_CHECK_MS = 10_000;
 
 export interface CheckedFiles {
-  readonly warnings?: readonly string[];
+  readonly warning?: string;
+  /** The warning is about files that were added to the release. */
+  readonly hasAdded?: true;
 }
+
+type Release = Pick<Deployable, 'release'>;
 
 /**
  * Before a release starts again, its files are compared with its seal. Added files are set aside, and a changed or
@@ -19,18 +26,61 @@ export interface CheckedFiles {
  */
 export function* checkFiles(
   e: CommonEvidence,
-  { release }: Deployable,
-  { target }: Plan,
+  subject: Release,
+  plan: Plan,
   round: string,
 ): Steps<Outcome<CheckedFiles>, Act> {
-  if (can(e).checksReleases !== true) return ok({});
-  const effect = { kind: 'check-release', release, round } as const;
+  const { target } = plan;
+  const checked = yield* compare(e, subject, isSharedByReplicas(e, subject, plan) ? 'leave' : 'move', round);
+  if (!checked.ok) {
+    const why = checked.refusal;
+    if (why.code === 'release-altered') return refused({ ...why, remedy: wayOut(target, why) });
+    return ok({ warning: `The files of the release were not compared with its seal: ${why.reason}`.slice(0, 2_000) });
+  }
+  const { setAside, left } = checked.value;
+  const remedy = `To set added files aside, run idunn down ${target} and idunn up ${target}.`;
+  const warning = left === undefined ? setAside : `${left}. Nothing is moved while other replicas run. ${remedy}`;
+  return ok(warning === null ? {} : { warning, hasAdded: true });
+}
+
+/**
+ * The same for a release that serves. It moves nothing, and answers the added files or `null`. A release that is gone
+ * is refused too, because its process could not be started again (I7).
+ */
+export function* checkServingFiles(
+  e: CommonEvidence,
+  subject: Release,
+  { target }: Plan,
+  round: string,
+): Steps<Outcome<string | null>, Act> {
+  const checked = yield* compare(e, subject, 'leave', round);
+  if (checked.ok) return ok(checked.value.left ?? null);
+  const why = checked.refusal;
+  if (why.code === 'release-altered') return refused({ ...why, remedy: wayOut(target, why) });
+  const remedy = `Deploy a new commit. To build this commit again, run idunn down ${target} and idunn up ${target}.`;
+  return why.code === 'release-missing' ? refused({ ...why, remedy }) : ok(null);
+}
+
+/** The replicas of a target run from one directory, and never end together. */
+export const isSharedByReplicas = ({ target }: CommonEvidence, { release }: Release, { replicas = 1 }: Plan): boolean =>
+  isFurther(target.target) || (replicas > 1 && onDuty(target)?.release === release);
+
+/** A later step may outlast the check's answer, so its warning is recorded at once. */
+export function* recordWarning(tx: TransactionRecord, { warning }: CheckedFiles): Steps {
+  if (warning !== undefined && !tx.warnings?.includes(warning)) yield persist(tx.state, { warnings: [warning] });
+}
+
+function* compare(
+  e: CommonEvidence,
+  { release }: Release,
+  added: AddedFiles,
+  round: string,
+): Steps<Outcome<ReleaseCheck>, Act> {
+  if (can(e).checksReleases !== true) return ok({ setAside: null });
+  const effect = { kind: 'check-release', release, added, round } as const;
   const { outcome, atMs } = yield* ask(e, effect);
   if (e.now.monotonicMs >= atMs + RELEASE_CHECK_MS) yield act(effect);
-  if (outcome.ok) return ok(outcome.value.setAside === null ? {} : { warnings: [outcome.value.setAside] });
-  const why = outcome.refusal;
-  if (why.code === 'release-altered') return refused({ ...why, remedy: wayOut(target, why) });
-  return ok({ warnings: [`The files of the release were not compared with its seal: ${why.reason}`.slice(0, 2_000)] });
+  return outcome;
 }
 
 function wayOut(target: string, { detail }: Refusal): string {

@@ -30,12 +30,17 @@ export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly 
   });
 
 /** The same of a handover, in either direction. */
-export const handoverEndsFirst = (e: DeployEvidence, { successor, predecessors, migrates }: Handover): boolean =>
-  migrates ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors);
+export const handoverEndsFirst = (
+  e: DeployEvidence,
+  { successor, predecessors, migrates, stopsFirst }: Handover,
+): boolean => migrates ?? stopsFirst ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors);
 
 /** Successor and predecessors may not even start side by side. */
-export const handoverStandsAlone = (e: DeployEvidence, { successor, predecessors, migrates }: Handover): boolean =>
-  migrates ?? [successor.subject, ...predecessors].some(({ plan }) => standsAlone(planOf(e, plan)));
+export const handoverStandsAlone = (
+  e: DeployEvidence,
+  { successor, predecessors, migrates, stopsFirst }: Handover,
+): boolean =>
+  migrates ?? stopsFirst ?? [successor.subject, ...predecessors].some(({ plan }) => standsAlone(planOf(e, plan)));
 
 /** The end of its whole tree can be seen: it has a control group, or its binding calls it a single process (I10). */
 export const endIsProvable = (e: DeployEvidence, { plan, handle }: Pick<Replica, 'plan' | 'handle'>): boolean =>

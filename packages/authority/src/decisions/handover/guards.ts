@@ -4,6 +4,7 @@ import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import { keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
+import { checkFiles } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
 import { isExpired } from '../operator/withdrawing.ts';
@@ -14,7 +15,7 @@ import { slotOf } from '../steps/evidence.ts';
 import { decideBy, type Steps } from '../steps/steps.ts';
 import { unsettled } from './companions.ts';
 import { amend, type HandoverContext, type HandoverProgress, mayAbort } from './progress.ts';
-import { besideNobody } from './successor.ts';
+import { besideNobody, checksFiles } from './successor.ts';
 
 /** Nothing moves while the lease row is unreadable or names an activation that the intent does not know (I1, I10). */
 export function* checkLeaseRow(h: HandoverContext): Steps {
@@ -48,6 +49,11 @@ function leftBehind(h: HandoverContext): { readonly position: LeasePosition; rea
 
 export function* checkDeadline(h: HandoverContext): Steps {
   if (!isPast(h.e, h.untilMs)) return;
+  if (h.kind === 'return' && checksFiles(h)) {
+    const { subject, launch } = h.handover.successor;
+    const files = yield* checkFiles(h.e, subject, h.plan, launch.id);
+    if (!files.ok) yield decideBy(abandon(h, files.refusal, true));
+  }
   const why = lateness(h, h.progress);
   yield decideBy(abandon(h, isExpired(h.tx) ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
 }

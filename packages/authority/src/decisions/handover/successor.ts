@@ -3,7 +3,7 @@ import type { LeasePosition } from '../../records/handover.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
 import { heldApart, runsBeside } from '../checks/lease-at-hand.ts';
-import { checkFiles } from '../checks/release-files.ts';
+import { checkFiles, recordWarning } from '../checks/release-files.ts';
 import { handoverEndsFirst, handoverStandsAlone, speaksLease, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
@@ -35,7 +35,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
     const blocked = besideNobody(h);
     if (blocked !== null) return blocked;
   }
-  if (h.kind === 'return' && launch.step === 'issued') yield* awaitSealedFiles(h);
+  if (checksFiles(h)) yield* awaitSealedFiles(h);
   // The binding sets the limit for a restart's silence.
   const muteAtMs = h.kind === 'restart' ? null : firstWordUntilMs(tx, handover, e, plan);
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
@@ -53,11 +53,15 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
 }
 
+/** The next launch is of a release whose process has ended within this transaction. */
+export const checksFiles = ({ kind, handover }: HandoverContext): boolean =>
+  (kind === 'return' || handover.stopsFirst === true) && handover.successor.launch.step === 'issued';
+
 /** An incumbent that has ended comes back only as it was sealed (I2). */
-function* awaitSealedFiles({ e, plan, handover, untilMs }: HandoverContext): Steps {
+function* awaitSealedFiles({ tx, e, plan, handover, untilMs }: HandoverContext): Steps {
   const { subject, launch } = handover.successor;
   const files = yield* checkFiles(e, subject, plan, launch.id);
-  if (files.ok) return;
+  if (files.ok) return yield* recordWarning(tx, files.value);
   const later = { untilMs, wakeAtMs: nextLookMs(e), incident: 'release-altered' } as const;
   yield wait(`the earlier release: ${files.refusal.reason}`, files.refusal.remedy, later);
 }

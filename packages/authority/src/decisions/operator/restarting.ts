@@ -1,15 +1,16 @@
 import { refusal } from '@idunn/kernel';
-import { deployableOf } from '../../records/replica.ts';
+import type { Plan } from '@idunn/release';
+import { deployableOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
 import { drainAhead, pauseNote, pauseOf } from '../candidate/pause.ts';
 import { passPermit } from '../checks/permit.ts';
-import { checkFiles } from '../checks/release-files.ts';
+import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from '../checks/release-files.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
 import { passFreeze } from './freeze.ts';
 
@@ -22,19 +23,28 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   yield* awaitOtherRestart(tx, e);
   const freeze = yield* passFreeze(tx, e, 'planned');
   const plan = planOf(e, replica.plan);
-  const files = yield* checkFiles(e, replica, plan, tx.id);
-  if (!files.ok) {
-    const { reason, remedy } = files.refusal;
-    const altered = { activation: replica.document.activation, detail: `${reason} ${remedy}` };
-    return conclude(tx.state, 'rejected', resultAbout(null, files.refusal), { target: { altered } });
-  }
-  // The drain may outlast the check's answer, and the next check has nothing left to set aside.
-  if (files.value.warnings !== undefined && tx.warnings === undefined) yield persist(tx.state, files.value);
+  yield* passFiles(tx, e, replica, plan);
   const pause = pauseOf(tx, e, plan, null);
   const foreignMs = yield* drainAhead(e, plan, pause);
   const issued = { ...issue(tx, e, deployableOf(replica)), freeze };
   if (pause === undefined) return issued;
   return { ...issued, pause, foreignMs, entered: issued.entered.map((line) => ({ ...line, note: pauseNote(pause) })) };
+}
+
+/** Nothing is stopped for a release that could not start again, and no file is taken from a running program (I7). */
+function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, plan: Plan): Fallible {
+  const { activation } = replica.document;
+  const added = yield* checkServingFiles(e, replica, plan, tx.id);
+  if (!added.ok) {
+    const altered = { activation, detail: `${added.refusal.reason} ${added.refusal.remedy}` };
+    return yield conclude(tx.state, 'rejected', resultAbout(null, added.refusal), { target: { altered } });
+  }
+  if (tx.stopsFirst) return;
+  const isInUse = !isGone(e, activation) && !isSharedByReplicas(e, replica, plan);
+  if (added.value !== null && isInUse) yield persist(tx.state, { stopsFirst: true });
+  const files = yield* checkFiles(e, replica, plan, tx.id);
+  if (!files.ok) return yield fail(files.refusal);
+  yield* recordWarning(tx, files.value);
 }
 
 /** Continuity's restart may go on for ever. This wait has a deadline, so that it does not block the queue. */

@@ -246,7 +246,7 @@ function begin(
   record: ContinuityRecord,
   cause: Cause,
   free: string | null,
-  files: CheckedFiles,
+  { warning, hasAdded }: CheckedFiles,
 ): ContinuityDecision {
   const { now } = e;
   const subject = deployableOf(replica);
@@ -267,9 +267,10 @@ function begin(
     kind: 'persist',
     record: next,
     begin: {
-      transaction: { ...transaction, ...files },
+      transaction: { ...transaction, ...(warning !== undefined && { warnings: [warning] }) },
       activation: issuedBy(transaction, now, subject, launch.id),
-      target,
+      // Nobody watches an automatic restart, so an incident tells of the files.
+      target: { ...target, ...(hasAdded && warning !== undefined && { addedFiles: warning }) },
     },
   };
 }

@@ -31,6 +31,7 @@ export interface Persist {
   readonly target?: Partial<TargetRecord>;
   readonly migration?: Migration;
   readonly pause?: ExpectedPause;
+  readonly stopsFirst?: true;
   /** They are added to those of the transaction's result. */
   readonly warnings?: readonly string[];
   /** The rollout's next record, from which the transaction's `staging` follows. */

@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { BuildChoices, ContractComparison, Plan, ReleaseCheck, SealedRelease } from '@idunn/release';
+import type { AddedFiles, BuildChoices, ContractComparison, Plan, ReleaseCheck, SealedRelease } from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
@@ -77,7 +77,7 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
-  'check-release': { asks: { release: Digest; round: string }; answers: ReleaseCheck };
+  'check-release': { asks: { release: Digest; added: AddedFiles; round: string }; answers: ReleaseCheck };
   'compare-contracts': {
     asks: { old: IncarnationKey; subject: Deployable; allowed: Digest | null };
     answers: ContractComparison;
@@ -239,7 +239,7 @@ export function effectKey(effect: Effect): string {
     case 'compare-contracts':
       return `${effect.kind} ${effect.old}`;
     case 'check-release':
-      return `${effect.kind} ${effect.release} ${effect.round}`;
+      return `${effect.kind} ${effect.release} ${effect.added} ${effect.round}`;
     case 'order-replica':
       return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':

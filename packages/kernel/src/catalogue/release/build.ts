@@ -203,6 +203,13 @@ export const buildErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'release-files-added': {
+    reason: 'An automatic restart found files that were added to the sealed release.',
+    remedy:
+      'Look whether they hold data that you need. The incident closes when the next command for the target begins.',
+    blame: 'user',
+    retry: 'final',
+  },
   'release-write-failed': {
     reason: 'The stage or the release could not be written.',
     remedy: 'Check the free space and the permissions of the release and cache directories, then deploy again.',
