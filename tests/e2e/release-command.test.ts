@@ -23,6 +23,14 @@ const command = (more = ''): string => `import { DatabaseSync } from 'node:sqlit
 ${more}
 new DatabaseSync(process.argv[2] + '/app.db').exec('CREATE TABLE IF NOT EXISTS runs (x); INSERT INTO runs VALUES (1)');
 `;
+const STATELESS = `import { createServer } from 'node:http';
+import { DatabaseSync } from 'node:sqlite';
+{
+  using posts = new DatabaseSync('tmp/posts.db');
+  posts.exec('CREATE TABLE posts (x)');
+}
+createServer((_, response) => response.end()).listen(Number(process.argv[2]), '127.0.0.1');
+`;
 const FAILS = `console.log('THE CAUSE'); for (let n = 0; n < 150; n++) console.log('frame ' + n); process.exit(1);`;
 
 test('a release command, and what Idunn says when something is amiss', { skip: needsGroups }, async (t) => {
@@ -107,6 +115,26 @@ args = ["{state-root}"]
     },
   );
 
+  await t.test('so is the database of a target that declares no state', async () => {
+    await addAttended(fleet, {
+      target: 'blog',
+      ...(IS_ROOT && { user: 'news' }),
+      files: { 'server.mjs': STATELESS },
+      service: `path = "server.mjs"
+interpreter = "node"
+args = ["{endpoint-port}"]
+protocol = "http"
+routed = true
+scratch = ["tmp"]`,
+      health: 'kind = "http"\npath = "/"\ninterval_ms = 200',
+      interpreter: { name: 'node', path: realpathSync(process.execPath) },
+      port: port + 1,
+    });
+    const out = await said(0, 'up', 'blog');
+    assert.match(out, /outside the stores: \S+\/tmp\/posts\.db.*mount = "tmp\/posts\.db".*\[state\]/s);
+    await said(0, 'down', 'blog');
+  });
+
   await t.test('I2, I9: added files are set aside, and a changed one is not started until it is put back', async () => {
     const tree = (await readFile(`/proc/${(await asked()).pid}/cmdline`, 'utf8')).match(/[^\0]+(?=\/server\.mjs)/)?.[0];
     const library = join(tree ?? assert.fail(), 'library.mjs');
@@ -127,6 +155,9 @@ args = ["{state-root}"]
     await writeFile(library, '// two\n');
     await said(0, 'restart', 'shop');
     assert.equal((await asked()).runs, 3);
+    await writeFile(join(tree ?? '', 'upload.png'), '');
+    process.kill((await asked()).pid, 'SIGKILL');
+    await status(/release-files-added.*upload\.png was added to the sealed release, and moved to/s);
   });
 
   await t.test('the whole log of a failed build step is kept', async () => {

@@ -1,14 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { type Listener, listenerOf } from '@idunn/kernel/ownership';
+import { type Listener, listenerOf, strayDatabases } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
+import { descendants } from './descendants.ts';
 import { LIMITS } from './limits.ts';
 import { healthOf, judge } from './model/health.ts';
 import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
-import { searchSchema, strayDatabases } from './stray-databases.ts';
 
 /**
  * Runs a program and looks at it until it is good, as the attendant would, and writes what came of it. It signs
@@ -31,6 +31,7 @@ const probe = z.discriminatedUnion('kind', [
     cwd: z.string(),
   }),
 ]);
+const paths = z.array(z.string());
 const ordersSchema = z.strictObject({
   schema: z.literal('idunn.rehearsal-orders/v1'),
   argv: z.array(z.string()).min(1),
@@ -47,7 +48,7 @@ const ordersSchema = z.strictObject({
   successes: z.int().positive(),
   timeoutMs: z.int().positive(),
   result: z.string(),
-  search: searchSchema.optional(),
+  search: z.strictObject({ stores: paths, own: paths, shared: paths, uid: z.int() }).optional(),
 });
 type Orders = z.infer<typeof ordersSchema>;
 
@@ -92,6 +93,7 @@ async function look(): Promise<void> {
   let health = healthOf('unproven');
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LIMITS.quickMs.growth * pauseMs, longestMs)) {
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
+    if (over) return;
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return accompany();
     await new Promise<void>((resolve) => void machine.after(pauseMs, resolve));
@@ -122,11 +124,16 @@ function listener(port: number): Promise<Listener> {
 }
 
 /** The first verdict is the only one. */
-function end(passed: boolean, { said, status, body }: ProbeResult): void {
+function end(passed: boolean, last: ProbeResult): void {
   if (over) return;
   over = true;
+  void report(passed, last);
+}
+
+async function report(passed: boolean, { said, status, body }: ProbeResult): Promise<void> {
   const draft = `${orders.result}.draft`;
-  const databases = orders.search === undefined ? [] : strayDatabases(orders.search, begunMs);
+  const databases =
+    orders.search === undefined ? [] : await strayDatabases(orders.search, { pids: descendants(), sinceMs: begunMs });
   const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, databases };
   writeFileSync(draft, `${JSON.stringify(result)}\n`, { mode: 0o600 });
   renameSync(draft, orders.result);

@@ -40,13 +40,16 @@ export function applyPersist(
   const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;
   const foreignMs = tx.foreignMs + queuedMs + thawedMs + stagedMs(tx, decision, now) + (decision.foreignMs ?? 0);
   const ended = decision.leaves === 'end';
-  const changed = decision.migration === undefined ? tx : { ...tx, migration: decision.migration };
+  const changed: TransactionRecord = {
+    ...tx,
+    ...(decision.migration && { migration: decision.migration }),
+    ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
+  };
   const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
   const isFlipped = decision.target?.flips !== undefined;
   const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
   const next: TransactionRecord = {
     ...changed,
-    ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
     ...stagingAfter(decision),
     ...(decision.pause && { pause: decision.pause }),
     ...(decision.stopsFirst && { stopsFirst: true }),

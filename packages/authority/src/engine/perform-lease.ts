@@ -77,7 +77,11 @@ export async function confirm(
   context: Performing,
   effect: EffectOf<'confirm'>,
 ): Promise<Outcome<EffectResult<'confirm'>>> {
-  const { state, route } = await planOf(context, effect);
+  const { state, route, launch } = await planOf(context, effect);
+  const { target, machine } = context;
+  const { searches: release, activation } = effect;
+  // It comes first, so that the readings below are fresh.
+  const warnings = release && (await machine.workload.strayDatabases?.({ target, release, launch }, activation));
   const router = context.ports.route;
   const [rows, served, report] = await Promise.all([
     state === null ? ok(null) : durableRows(context.machine.lease, state),
@@ -86,7 +90,12 @@ export async function confirm(
   ]);
   if (!rows.ok) return rows;
   if (served !== null && served.kind !== 'seen') return refused(refusal('route-unreadable', whyNot(served)));
-  return ok({ rows: rows.value, route: served?.value ?? null, report: report?.kind === 'seen' ? report.value : null });
+  const read = {
+    rows: rows.value,
+    route: served?.value ?? null,
+    report: report?.kind === 'seen' ? report.value : null,
+  };
+  return ok(warnings === undefined || warnings.length === 0 ? read : { ...read, warnings });
 }
 
 async function durableRows(port: LeasePort, state: StateContract): Promise<Outcome<LeaseRows>> {

@@ -94,6 +94,11 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
    * Once `signal` is aborted its answer is not listened to any more, and it ends as soon as it can.
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>>;
+  /** A warning for each SQLite database of a running program that has no state. It looks for a second at most. */
+  strayDatabases?(
+    request: Pick<LaunchRequest, 'target' | 'release' | 'launch'>,
+    activation: string,
+  ): Promise<readonly string[]>;
   /** Whether their sources hold other secrets now than the activation was given; absent: nobody knows. */
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */

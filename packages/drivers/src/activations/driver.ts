@@ -151,6 +151,11 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     }
   }
 
+  async function redact(activation: string, text: string): Promise<string> {
+    const redactor = await redactorOf(activation);
+    return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+  }
+
   function watch(handle: Handle): void {
     supervisor.watch(handle);
     redactors.adopt(handle.target, handle.activation);
@@ -211,15 +216,16 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     activationDirectory: (activation) => filesOf(activation).own,
     socketPath: (activation) => filesOf(activation).socket,
     secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
+    async strayDatabases(request, activation) {
+      const warnings = (await supervisor.strayDatabases?.(request, activation)) ?? [];
+      return Promise.all(warnings.map((warning) => redact(activation, warning)));
+    },
     logPath,
     async logTail(target, id, lines, process) {
       await supervisor.collectLogs?.(id, false);
       return tailOf(logPath(target, id, process), lines, await redactorOf(id));
     },
-    async redact(activation, text) {
-      const redactor = await redactorOf(activation);
-      return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
-    },
+    redact,
     close() {
       isClosed = true;
       supervisor.close();

@@ -22,6 +22,10 @@ export function parseListeners(text: string): ReadonlyMap<string, readonly strin
 
 const listeners = sharedRead(async () => parseListeners(await readFile('/proc/net/unix', 'utf8')));
 
+/** The paths that sockets of this network namespace were bound to. Anybody can choose them, and some are gone. */
+export const listeningPaths = async (): Promise<readonly string[]> =>
+  [...(await listeners()).keys()].filter((path) => path.startsWith('/'));
+
 /**
  * Whether what listens on a socket path is among the process's own descriptors. Every listener on the path must
  * be: one that was unlinked and replaced still shows. Another user can make it answer `foreign`, so ask `peerOf` first.

@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
+import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { isErrno } from '../errors.ts';
 import { JOURNAL_MAGIC } from '../no-follow.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
@@ -31,7 +32,7 @@ interface Head {
   readonly changes: number;
 }
 
-const DATABASE_MAGIC = Buffer.from('SQLite format 3\0', 'latin1');
+const DATABASE_MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 
 /** A file of any name may be a database: its first bytes tell. */
 export const isDatabase = (file: SourceFile): boolean =>

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
@@ -177,6 +179,21 @@ test('in the sandbox it writes its state, and neither its release nor to the net
   const { bench, migrate, log } = await fenced(t, text, { sandbox: withSandbox });
   assert.deepEqual([(await migrate()).outcome, bench.starts()], ['succeeded', 2]);
   assert.match(readFileSync(log, 'utf8'), /EROFS\nECONNREFUSED/);
+});
+
+test('a rehearsal reaches no server by its Unix socket, wherever that lies', SANDBOX, async (t) => {
+  // The sandbox covers the temporary directories as a whole.
+  const directory = mkdtempSync(join(homedir(), '.idunn socket-'));
+  const path = join(directory, 'server');
+  const server = createServer((socket) => socket.end()).listen(path);
+  t.after(() => {
+    server.close();
+    rmSync(directory, { recursive: true });
+  });
+  await once(server, 'listening');
+  const text = `import { connect } from 'node:net'; connect(${JSON.stringify(path)});`;
+  const { port, grant } = await fenced(t, text, { sandbox: withSandbox });
+  assert.match(JSON.stringify(await port.rehearse(grant, signal)), /migration-rehearsal-failed.*connect E[A-Z]+ /);
 });
 
 for (const [name, sandbox, needs] of [

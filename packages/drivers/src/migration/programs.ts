@@ -9,6 +9,7 @@ import { LogKeeper, scrubLogs } from '../activations/log-keeper.ts';
 import { Redactors } from '../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../activations/secrets.ts';
 import { stateOf } from '../backup/restore.ts';
+import { listeningPaths } from '../channel/listener.ts';
 import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../files.ts';
 import { firstLinesOf, linesOf, wholeLog } from '../logs/failure-log.ts';
 import { ALIVE_DESCRIPTOR, giveBirth } from '../process/launch.ts';
@@ -119,6 +120,8 @@ export class MigrationPrograms {
         state: { source: copy ?? state.root, root: state.root },
         interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
         hidden: this.#means.hidden(),
+        // Bubblewrap fails if one has gone by its start. Only a rehearsal can fail at no cost.
+        sockets: copy === undefined ? [] : await listeningPaths(),
       };
       ready.push({
         ...step,

@@ -18,6 +18,8 @@ export interface MigrationSight {
   readonly interpreter: string | null;
   /** Idunn's own directories, all states, and the files of secrets. */
   readonly hidden: readonly string[];
+  /** Paths on which servers listen. They are covered one by one, unless their directory is. */
+  readonly sockets: readonly string[];
   readonly cwd: string;
 }
 
@@ -30,9 +32,12 @@ const SOCKETS = ['/run', '/var/lib/mysql'];
 /** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
 export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
   const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
+  const replaced = [...covered, '/dev', ...namesOf(view.state.root)];
+  const sockets = view.sockets.flatMap(socketAt).filter((path) => !replaced.some((over) => isBelow(path, over)));
   const show = (path: string): Mount => [path, ['--ro-bind', path, path]];
   const mounts: readonly Mount[] = [
     ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),
+    ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
     ...interpreterPaths(view.interpreter, covered).map(show),
     ...namesOf(view.release).map(show),
     ...namesOf(view.activationDirectory).map(show),
@@ -50,6 +55,15 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
   /** A link in a covered directory is gone, so the path that leads through it needs a mount of its own. */
   function namesOf(path: string): readonly string[] {
     return [...new Set([realpathSync(path), ...(covered.some((over) => isBelow(path, over)) ? [path] : [])])];
+  }
+}
+
+/** The real path of a socket. One that is gone, or that Idunn cannot reach, is out of the program's reach too. */
+function socketAt(path: string): readonly string[] {
+  try {
+    return statSync(path).isSocket() ? [realpathSync(path)] : [];
+  } catch {
+    return [];
   }
 }
 

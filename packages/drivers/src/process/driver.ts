@@ -28,6 +28,7 @@ import { Rehearsals } from './rehearsal/rehearsals.ts';
 import { clearGroups, groupOf, handleOf, type ProcessSite, startProgram } from './start.ts';
 import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
+import { warningsAbout } from './stray-databases.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 import { DeathWatch } from './watch.ts';
 import { removeScratch } from './writable/scratch.ts';
@@ -259,6 +260,10 @@ export function createProcessSupervisor(
     async rehearse(request, signal) {
       if (rehearsals === null) throw new TypeError('this driver was made without a rehearser');
       return rehearsals.run(request, signal);
+    },
+    async strayDatabases(request, activation) {
+      const found = await find(request.target, activation);
+      return found.kind === 'seen' ? warningsAbout(found.value, request, options, mounted) : [];
     },
     endRehearsals: async () => (await rehearsals?.sweep()) ?? [],
 

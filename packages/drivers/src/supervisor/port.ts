@@ -19,7 +19,7 @@ export interface RecalledStart {
 /** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
-    Pick<WorkloadPort<Handle>, 'disagreement' | 'launched' | 'isParentGone'>,
+    Pick<WorkloadPort<Handle>, 'disagreement' | 'launched' | 'isParentGone' | 'strayDatabases'>,
     Partial<ManagedStarts & GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining & Executing> {
   readonly capabilities: WorkloadCapabilities;
   /** Runs while the activation is created, to do what would otherwise delay the start. */

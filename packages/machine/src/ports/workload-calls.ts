@@ -124,6 +124,12 @@ export const workload: CallRows<CarriedWorkload> = {
   },
   observe: { args: z.tuple([handle, digest]), answer: evidence(observedRuntimeSchema), about: ofHandle },
   disagreement: { args: z.tuple([handle]), answer: evidence(text), about: ofHandle, optional: true },
+  strayDatabases: {
+    args: z.tuple([object({ target: name, release: digest, launch }), name]),
+    answer: warningsSchema,
+    about: (asked, activation) => ({ ...ofBoth(asked.target, activation), launch: asked.launch }),
+    optional: true,
+  },
   secretsChanged: {
     args: z.tuple([name, launch]),
     answer: z.boolean(),

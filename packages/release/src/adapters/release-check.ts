@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { constants, lstatSync, readdirSync } from 'node:fs';
 import { chmod, lstat, mkdir, open, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { absentAsNull } from './files.ts';
 import { giveWay } from './give-way.ts';
 
-const SQLITE_HEADER = 'SQLite format 3\0';
 const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** By path, what the kernel changes with every write to a file: no program can set a ctime back. */

@@ -31,7 +31,12 @@ test('I2: a file that changes between being digested and being installed leaves 
 
   await writeFile(join(tree, 'dist/server.js'), 'two');
   const digests = createDigestMemo(systemClock());
-  const store = createReleaseStore({ directory, stages: stagesDirectory, digests });
+  const store = createReleaseStore({
+    directory,
+    stages: stagesDirectory,
+    digests,
+    fingerprints: join(directory, '../fingerprints'),
+  });
   assert.equal(refusalOf(await store.install(release, provenance, stage, plan.artifacts)).code, 'stage-mismatch');
   assert.equal(refusalOf(await store.verify(release.release)).code, 'release-missing');
   // What was begun is thrown away by the next attempt (F27), which succeeds once the bytes are as sealed.

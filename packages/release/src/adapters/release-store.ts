@@ -29,8 +29,10 @@ export interface ReleaseStoreOptions {
   readonly stages: string;
   readonly digests: DigestMemo;
   /** A cache: for each release, the fingerprint of its files when they were last seen to be as sealed. */
-  readonly fingerprints?: string;
+  readonly fingerprints: string;
 }
+
+export const fingerprintsDirectory = (cache: string): string => join(cache, 'fingerprints');
 
 /** Where a sealed release is installed: `<releases>/<64 hexadecimal digits>`; an artifact is `<that>/<artifact id>`. */
 export function releaseDirectory(releases: string, release: Digest): string {
@@ -50,7 +52,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     await chmod(root, 0o700).catch(absentAsNull);
     await rm(join(root, RECORD), { force: true });
     await removeTree(root);
-    if (fingerprints !== undefined) await rm(releaseDirectory(fingerprints, release), { force: true });
+    await rm(releaseDirectory(fingerprints, release), { force: true });
     for (const name of (await readdir(join(directory, PLANS)).catch(absentAsNull)) ?? []) {
       const file = join(directory, PLANS, name);
       if ((await readFile(file, 'utf8')) === release) await rm(file, { force: true });
@@ -78,7 +80,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
       await atOnce(FILES_AT_ONCE, [...copied.value, join(root, PROVENANCE), root, directory], syncPath);
       await writeDurably(join(root, RECORD), `${canonicalJson(release)}\n`, 0o444);
       await chmod(root, 0o555);
-      if (fingerprints !== undefined) await noteFingerprint(release.release, fingerprintOf(await stampsOf(root)));
+      await noteFingerprint(release.release, fingerprintOf(await stampsOf(root)));
       return ok('installed');
     },
 
@@ -108,7 +110,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
   async function check(release: Digest, wanted: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
     const root = releaseDirectory(directory, release);
     const batches = releaseDirectory(join(directory, SET_ASIDE), release);
-    const noted = fingerprints && (await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null));
+    const noted = await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null);
     // Taken before the content is read, so that a change in between shows at the next check.
     const stamps = await stampsOf(root);
     if (stamps.size === 0) return missing(release);
@@ -140,7 +142,6 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
 
   /** Without the note the next check is only slower. */
   async function noteFingerprint(release: Digest, fingerprint: string): Promise<void> {
-    if (fingerprints === undefined) return;
     await mkdir(fingerprints, { recursive: true, mode: 0o700 })
       .then(() => writeFile(releaseDirectory(fingerprints, release), fingerprint, { mode: 0o600 }))
       .catch(() => {});

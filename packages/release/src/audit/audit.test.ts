@@ -84,7 +84,12 @@ async function installed(t: TestContext): Promise<Installed> {
   const provenance = signedProvenance(plan, artifacts, AUTHORITY);
   const record = valueOf(sealRelease(plan, artifacts, provenance, AUTHORITY.keyId));
   const releases = join(root, 'releases');
-  const store = createReleaseStore({ directory: releases, stages, digests: createDigestMemo(systemClock()) });
+  const store = createReleaseStore({
+    directory: releases,
+    stages,
+    digests: createDigestMemo(systemClock()),
+    fingerprints: join(stages, '../fingerprints'),
+  });
   valueOf(await store.install(record, provenance, stage, plan.artifacts));
   const directory = releaseDirectory(releases, record.release);
   const keys = [recordOf(FORGER), recordOf(AUTHORITY)];

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
-import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
+import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -52,7 +52,9 @@ export interface MoverOptions {
 
 export function createReleaseMover({ fleet, machine, directories, host, digests, key }: MoverOptions): ReleaseMover {
   const scratchOf = (target: string): string => join(directories.cache, 'arriving', target);
-  const storeOver = (stages: string) => createReleaseStore({ directory: directories.releases, stages, digests });
+  const fingerprints = fingerprintsDirectory(directories.cache);
+  const storeOver = (stages: string) =>
+    createReleaseStore({ directory: directories.releases, stages, digests, fingerprints });
   const releases = storeOver(directories.cache);
 
   const seal: ReleaseMover['seal'] = async (plan, { build, provenance: carried, archive }, keep) => {

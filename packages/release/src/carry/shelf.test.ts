@@ -46,7 +46,12 @@ async function fleets(context: TestContext) {
   const provenance = signedProvenance(plan, artifacts, key(3));
   const release = valueOf(sealRelease(plan, artifacts, provenance, key(3).keyId));
   const digests = createDigestMemo(systemClock());
-  const store = createReleaseStore({ directory: lower.releases, stages: lower.stages, digests });
+  const store = createReleaseStore({
+    directory: lower.releases,
+    stages: lower.stages,
+    digests,
+    fingerprints: join(lower.stages, '../fingerprints'),
+  });
   valueOf(await store.install(release, provenance, lower.stage, plan.artifacts));
   await mkdir(upper.tree, { recursive: true });
   const exported = valueOf(await lower.shelf.export({ release, plan }, join(root, 'out')));

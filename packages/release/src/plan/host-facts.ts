@@ -32,7 +32,7 @@ export interface HostQuestions {
   readonly givenRoots?: readonly string[];
   /** Where the route is to listen. */
   readonly listen?: readonly ListenAddress[];
-  /** Whether a rehearsal can be kept to a copy of the state: only asked where there is one. */
+  /** Whether bubblewrap works. Rehearsals need it, and so do the scratch paths of a recipe that is not read yet. */
   readonly sandbox?: boolean;
 }
 
@@ -109,7 +109,7 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
     ...(disk === undefined ? {} : { disk }),
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: listenAddresses(binding),
-    sandbox: binding.state !== undefined,
+    sandbox: true,
     ...(binding.workload.user === undefined && binding.workload.driver !== 'systemd'
       ? {}
       : {

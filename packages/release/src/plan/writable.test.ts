@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseRecipe } from '../recipe/parse.ts';
-import { binding, change, docsExample, faultLine, faultLines, hostFacts, recipe } from '../testing/documents.ts';
+import {
+  binding,
+  change,
+  docsExample,
+  faultLine,
+  faultLines,
+  fleetOf,
+  hostFacts,
+  recipe,
+} from '../testing/documents.ts';
+import { hostQuestions } from './host-facts.ts';
 import { checkWritableHere, compileWritable } from './writable.ts';
 
 const RECIPE = `schema = "idunn.recipe/v1"
@@ -49,4 +59,9 @@ test('planning refuses them where no mount namespace can be made', () => {
     faults(binding(`${managed}\n[workload]\ndriver = "systemd"\n`)),
     /the driver "systemd" cannot.*use driver = "process"/,
   );
+});
+
+test('planning asks for bubblewrap also where the target keeps no state', () => {
+  const bound = binding(docsExample('binding').replace(/^\[state\]\n(?:[^[\n].*\n)*/m, ''));
+  assert.deepEqual([bound.binding.state, hostQuestions(fleetOf(bound), bound).sandbox], [undefined, true]);
 });

@@ -5,7 +5,7 @@ import { readPolicy } from '../adapters/fleet-loader.ts';
 import { createHost, type HostOptions } from '../adapters/host.ts';
 import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
-import { createReleaseStore } from '../adapters/release-store.ts';
+import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { type AuthorizationBook, unauthorized } from '../authorization/book.ts';
 import { createStepCache } from '../cache/step-cache.ts';
@@ -93,7 +93,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;
-  const fingerprints = join(directories.cache, 'fingerprints');
+  const fingerprints = fingerprintsDirectory(directories.cache);
   return createReleaseService({
     fleet: options.fleet,
     buildsOnly: options.buildsOnly,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Clock, Digest } from '@idunn/kernel';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
-import { createReleaseStore, RECORD, releaseDirectory } from '../adapters/release-store.ts';
+import { createReleaseStore, fingerprintsDirectory, RECORD, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { exportedTarget } from '../carry/shelf.ts';
@@ -41,7 +41,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
     directory,
     stages: stagesDirectory(cache),
     digests: createDigestMemo(clock),
-    fingerprints: join(cache, 'fingerprints'),
+    fingerprints: fingerprintsDirectory(cache),
   });
   for (const release of await releases.list()) {
     const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);

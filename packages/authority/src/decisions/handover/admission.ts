@@ -1,5 +1,5 @@
 import { seen } from '@idunn/kernel';
-import { longestSettleMs } from '@idunn/release';
+import { longestSettleMs, startKindOf } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { ReadyProofRecord } from '../../records/proof.ts';
@@ -53,7 +53,9 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
   const { subject, launch } = h.handover.successor;
   const heldWithinMs = earlierHoldWithinMs(h);
   const earlier = heldWithinMs === null ? {} : { heldWithinMs };
-  const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier } as const;
+  // Without state there is no rehearsal, so Idunn looks for databases of the candidate itself.
+  const search = h.kind === 'deployment' && startKindOf(plan) === 'overlapping' ? { searches: subject.release } : {};
+  const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier, ...search } as const;
   const what = 'lease and route, each read again';
   const read = yield* retryForever(e, effect, { what, untilMs });
   const row = read.rows === null ? null : agreedPosition(seen(read.rows));
@@ -65,7 +67,7 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
 }
 
 /** One commit clears the fence and admits the successor (I3). */
-export function admit(h: HandoverContext, epoch: number | null, { report }: Confirmation): Decision {
+export function admit(h: HandoverContext, epoch: number | null, { report, warnings }: Confirmation): Decision {
   const { tx, e, state, handover } = h;
   const launch = currentLaunch(h);
   const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
@@ -90,6 +92,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report }: Conf
       target: { admitted, stranded: null, takenBy: null, ...withAdmission(e, admitted), ...earlier },
       extra: proofOf(tx, e, handover, replica),
       leaves: 'detach',
+      ...(warnings && { warnings }),
       result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...counted },
     },
   );

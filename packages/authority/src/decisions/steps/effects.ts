@@ -38,6 +38,8 @@ export interface Confirmation {
   readonly rows: LeaseRows | null;
   readonly route: RouteState | null;
   readonly report: SwitchCounts | null;
+  /** About databases of a program that declares no state. */
+  readonly warnings?: readonly string[];
 }
 
 /** What Idunn knows of a rollout's window when it polls the router. Times are monotonic milliseconds. */
@@ -133,7 +135,10 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: { incarnation: IncarnationKey | null; status: number | null; body: string | null };
   };
   /** `heldWithinMs`: this engine did not begin the hold, so only the counts of so recent a hold are wanted. */
-  confirm: { asks: { plan: Digest; activation: string; heldWithinMs?: number }; answers: Confirmation };
+  confirm: {
+    asks: { plan: Digest; activation: string; heldWithinMs?: number; searches?: Digest };
+    answers: Confirmation;
+  };
   'open-requests': {
     asks: { route: string; incarnation: IncarnationKey; withinMs: number };
     answers: number | null;

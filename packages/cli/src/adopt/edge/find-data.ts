@@ -1,10 +1,11 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Facts, readVariables } from '@idunn/client/init';
+import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { type Data, isWithin, pathsIn, type Service } from '../service.ts';
 import type { Named } from '../stores.ts';
 
-const MAGIC = Buffer.from('SQLite format 3\0', 'latin1');
+const MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 
 /** A file of any name may be a database: its first bytes tell. */
 export function isDatabase(path: string): boolean {

@@ -1,23 +1,29 @@
 import { posix } from 'node:path';
-import type { RehearsalRequest } from '@idunn/authority';
+import type { LaunchRequest } from '@idunn/authority';
 import type { Refusal } from '@idunn/kernel';
-import type { RehearsalOrders } from './result.ts';
+import type { DatabaseSearch } from '@idunn/kernel/ownership';
+import type { LaunchContract, StateContract } from '@idunn/release';
 
-/** A rehearsal's directories, as its program sees them. */
-export interface ProgramView extends Pick<RehearsalRequest, 'launch' | 'state'> {
+/** A program's directories, as it sees them. */
+export interface ProgramView extends Pick<LaunchRequest, 'launch' | 'state'> {
   /** The directory of the service's artifact; `null` for an image. */
   readonly tree: string | null;
 }
 
-export function searchFor({ launch, state, tree }: ProgramView, uid: number): RehearsalOrders['search'] {
+export function treeOf({ program }: LaunchContract, directoryOf: (artifact: string) => string): string | null {
+  if (program.kind === 'image') return null;
+  return directoryOf((program.kind === 'interpreter' ? program.entry : program).artifact);
+}
+
+export function searchFor({ launch, state, tree }: ProgramView, uid: number): DatabaseSearch {
   const scratch = (launch.writable?.scratch ?? []).map((path) => posix.join(tree ?? '', path));
   const container = launch.manager?.driver === 'container' ? launch.manager : { scratch: [], stores: [] };
   return {
     stores: [
-      ...state.stores.map(({ path }) => posix.join(state.root, path)),
+      ...(state?.stores.map(({ path }) => posix.join(state.root, path)) ?? []),
       ...container.stores.map(({ mount }) => mount),
     ],
-    own: [state.root, ...container.scratch, ...scratch],
+    own: [...(state === null ? [] : [state.root]), ...container.scratch, ...scratch],
     shared: ['/tmp', '/var/tmp'],
     uid,
   };
@@ -26,15 +32,17 @@ export function searchFor({ launch, state, tree }: ProgramView, uid: number): Re
 /** What is at stake with a database outside the stores, and the lines of the recipe that make it one. */
 export function strayWarning(file: string, { launch, state, tree }: ProgramView): string {
   const name = posix.basename(file);
-  const id = unusedId(name, state.stores);
+  const id = unusedId(name, state?.stores ?? []);
+  const finder = state === null ? 'Idunn' : 'The rehearsal';
   const say = (stake: string, fields: Readonly<Record<string, string>>, then = ''): string =>
     [
-      `The rehearsal found a SQLite database outside the stores: ${file}. ${stake} To keep it, add to the recipe:`,
+      `${finder} found a SQLite database outside the stores: ${file}. ${stake} To keep it, add to the recipe:`,
       '  [[state.store]]',
       ...Object.entries({ id, ...fields }).map(([key, value]) => `  ${key} = ${JSON.stringify(value)}`),
       ...(then === '' ? [] : [then]),
+      ...(state === null ? [FIRST_STORE] : []),
     ].join('\n');
-  const inState = below(state.root, file);
+  const inState = state && below(state.root, file);
   if (inState !== null) return say('No backup holds it.', { kind: 'sqlite', path: inState });
   const vanishes = 'Its data is lost when the process ends.';
   const inTree = tree === null ? null : below(tree, file);
@@ -43,16 +51,19 @@ export function strayWarning(file: string, { launch, state, tree }: ProgramView)
     const narrow = `Then take "${scratch}" out of service.scratch, and list its other directories instead.`;
     return say(vanishes, { kind: 'sqlite', path: name, mount: inTree }, narrow);
   }
+  const sharers = state === null ? 'the old and the new version both' : 'rehearsals';
   const stake =
-    launch.program.kind === 'image' ? vanishes : 'No backup holds it, and rehearsals write to the real file.';
+    launch.program.kind === 'image' ? vanishes : `No backup holds it, and ${sharers} write to the real file.`;
   const then = `Then give the program its new path, with { slot = "state-path:${id}" } in an argument or a variable.`;
   return say(stake, { kind: 'sqlite', path: name }, then);
 }
 
+const FIRST_STORE = 'The binding then needs root = "DIRECTORY" under [state]. The new store begins empty.';
+
 const below = (directory: string, file: string): string | null =>
   file.startsWith(`${directory}/`) ? file.slice(directory.length + 1) : null;
 
-function unusedId(name: string, stores: ProgramView['state']['stores']): string {
+function unusedId(name: string, stores: StateContract['stores']): string {
   const stem = /[a-z][a-z0-9]{0,31}/.exec(name.toLowerCase())?.[0] ?? 'database';
   const ids = [stem, ...stores.map((_, index) => `${stem}-${index + 2}`)];
   return ids.find((id) => stores.every((store) => store.id !== id)) ?? stem;

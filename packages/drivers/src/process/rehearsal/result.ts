@@ -1,3 +1,4 @@
+import type { DatabaseSearch } from '@idunn/kernel/ownership';
 import { z } from 'zod';
 import type { ProbeWords } from '../../activations/probe-words.ts';
 import { readIfThere } from '../../files.ts';
@@ -25,8 +26,7 @@ export interface RehearsalOrders {
   /** From the start of the program to its verdict. */
   readonly timeoutMs: number;
   readonly result: string;
-  /** Where to look for databases outside the stores. Only the program writes in `own`; others write in `shared` too. */
-  readonly search: Readonly<Record<'stores' | 'own' | 'shared', readonly string[]>> & { readonly uid: number };
+  readonly search: DatabaseSearch;
 }
 
 const resultSchema = z.strictObject({

@@ -16,7 +16,7 @@ import { openFilesWords } from '../limits.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView, type ViewOptions } from '../writable/view.ts';
 import { companionWords } from './companion-words.ts';
-import { type ProgramView, searchFor } from './outside-stores.ts';
+import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { sandboxWords } from './sandbox.ts';
@@ -72,7 +72,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   await furnish(place, secrets, runs);
   const view = await prepareView({ release, launch, state, activation, copy: place.copy }, runs, staging.options);
   if (!view.ok) return view;
-  const seen = { launch, state, tree: treeOf(staging) };
+  const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const looking = {
     schema: 'idunn.rehearsal-orders/v1',
     companions: companions.value,
@@ -98,12 +98,6 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
         viewWords(view.value),
       ),
   });
-}
-
-function treeOf({ request: { launch }, artifactFile }: Staging): string | null {
-  const { program } = launch;
-  if (program.kind === 'image') return null;
-  return artifactFile((program.kind === 'interpreter' ? program.entry : program).artifact, '');
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({

@@ -1,0 +1,111 @@
+import { constants } from 'node:fs';
+import { lstat, open, readdir, readlink, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { SQLITE_HEADER } from './sqlite-header.ts';
+
+/** Where to look for a program's databases. All paths are as the program sees them. */
+export interface DatabaseSearch {
+  readonly stores: readonly string[];
+  /** Only the program writes here, so they are searched to any depth. */
+  readonly own: readonly string[];
+  /** Others write here too, so only new files of the program's user count, and no subdirectory. */
+  readonly shared: readonly string[];
+  readonly uid: number;
+}
+
+interface Program {
+  readonly pids: readonly number[];
+  /** When it started, as the time of a file. */
+  readonly sinceMs: number;
+  /** Where its `/` is, if it has other mounts than the caller. */
+  readonly root?: string;
+}
+
+const ENTRIES_LIMIT = 20_000;
+const FOUND_LIMIT = 5;
+/** SQLite writes its header only with the first table. */
+const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
+const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+
+/** Files come and go while the program runs, and some are not ours to read. */
+const orNull = <T>(read: Promise<T>): Promise<T | null> => read.catch(() => null);
+
+/**
+ * The SQLite files outside the stores that a program has made, or holds open for writing. Once `signal` is aborted it
+ * answers those found so far.
+ */
+export async function strayDatabases(
+  search: DatabaseSearch,
+  program: Program,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  const { root = '' } = program;
+  const inStores = new Set(await Promise.all(search.stores.map((store) => identityOf(root + store))));
+  inStores.delete(null);
+  // By inode, because a store may be mounted at a second path.
+  const isStored = async (path: string): Promise<boolean> =>
+    inStores.has(await identityOf(root + path)) || (dirname(path) !== path && isStored(dirname(path)));
+  const found = new Map<string | null, string>();
+  for await (const file of candidates(search, program, isStored)) {
+    if (signal?.aborted === true) break;
+    if (basename(file).startsWith('.idunn') || !(await isDatabase(root + file)) || (await isStored(file))) continue;
+    found.set(await identityOf(root + file), file);
+  }
+  return [...found.values()].toSorted().slice(0, FOUND_LIMIT);
+}
+
+/** The likeliest come first, because the search may be cut short. */
+async function* candidates(
+  { own, shared, uid }: DatabaseSearch,
+  { pids, sinceMs, root = '' }: Program,
+  isStored: (path: string) => Promise<boolean>,
+): AsyncGenerator<string> {
+  for (const pid of pids) yield* openForWriting(pid);
+  for (const directory of own) yield* filesBelow(root, directory, isStored);
+  for (const directory of shared) {
+    for await (const file of filesBelow(root, directory, () => Promise.resolve(true))) {
+      const stats = await orNull(lstat(root + file));
+      if (stats?.uid === uid && stats.birthtimeMs >= sinceMs) yield file;
+    }
+  }
+}
+
+async function identityOf(path: string): Promise<string | null> {
+  const stats = await orNull(stat(path, { bigint: true }));
+  return stats && `${stats.dev}:${stats.ino}`;
+}
+
+/** The mode of a descriptor's link says how the file was opened. */
+async function* openForWriting(pid: number): AsyncGenerator<string> {
+  for (const descriptor of (await orNull(readdir(`/proc/${pid}/fd`))) ?? []) {
+    const link = `/proc/${pid}/fd/${descriptor}`;
+    const [stats, path] = await Promise.all([orNull(lstat(link)), orNull(readlink(link))]);
+    if (((stats?.mode ?? 0) & constants.S_IWUSR) !== 0 && path?.startsWith('/') === true) yield path;
+  }
+}
+
+async function* filesBelow(
+  root: string,
+  top: string,
+  skips: (directory: string) => Promise<boolean>,
+): AsyncGenerator<string> {
+  const directories = [top];
+  let entries = 0;
+  for (const directory of directories) {
+    for (const entry of (await orNull(readdir(root + directory, { withFileTypes: true }))) ?? []) {
+      if (++entries > ENTRIES_LIMIT) return;
+      const path = join(directory, entry.name);
+      if (entry.isFile()) yield path;
+      else if (entry.isDirectory() && !(await skips(path))) directories.push(path);
+    }
+  }
+}
+
+async function isDatabase(path: string): Promise<boolean> {
+  const stats = await orNull(lstat(path));
+  if (stats?.isFile() !== true) return false;
+  if (stats.size === 0) return DATABASE_NAME.test(path);
+  await using file = await orNull(open(path, OPEN_AS_IS));
+  const head = file && (await orNull(file.read(Buffer.alloc(SQLITE_HEADER.length))));
+  return head?.buffer.toString('latin1') === SQLITE_HEADER;
+}
