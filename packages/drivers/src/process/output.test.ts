@@ -8,6 +8,7 @@ import { systemTimers } from '@idunn/kernel';
 import { closeOutput, offerOutput, openOutput } from './output.ts';
 import { Bench, must } from './testing/bench.ts';
 
+const HAS_JOURNAL = existsSync('/run/systemd/journal/stdout') && 'this machine has a journal';
 const REOPENS = 'echo one; echo two > /dev/stderr; echo three > /dev/stdout; echo four';
 
 test('a program that opens /dev/stderr adds to its log, and its last lines are there when it has ended', async (t) => {
@@ -41,6 +42,17 @@ test('another user can open it too', { skip: process.getuid?.() !== 0 && 'only r
 
 test('a full disk neither stops a program nor ends it', async (t) => {
   assert.equal(await run(new Bench(t).root, '/dev/full', 'head -c 1000000 /dev/zero'), 0);
+});
+
+test('the log gets everything where no journal takes its copy', { skip: HAS_JOURNAL }, async (t) => {
+  const { root } = new Bench(t);
+  const [files, log] = [{ output: join(root, 'the output') }, join(root, 'log')];
+  // More than the pipes hold.
+  const text = 'x'.repeat(300_000);
+  must(await offerOutput(files, log, {}, 'idunn-test'));
+  writeFileSync(files.output, text);
+  await closeOutput(files, systemTimers);
+  assert.equal(readFileSync(log, 'utf8'), text);
 });
 
 test('a relay waits for a writer that comes later, and ends where none comes', async (t) => {

@@ -3,6 +3,8 @@ import { chmodSync, closeSync, constants, openSync } from 'node:fs';
 import { type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import { isErrno } from '../errors.ts';
 import { makeFifo, unlinkIfThere } from '../files.ts';
+import type { ProcessManager } from '../supervisor/manager.ts';
+import type { StartRequest } from '../supervisor/start-request.ts';
 import { bornInside } from './control-group.ts';
 import { helperGroups } from './delegated-group.ts';
 import type { Birth } from './launch.ts';
@@ -23,6 +25,8 @@ const SHELL = '/bin/sh';
 const DEAF = 'trap "" HUP INT TERM';
 /** Opening a fifo waits for its first writer. */
 const AWAIT_WRITER = 'exec < "$1"';
+/** Before the relay. With SIGPIPE ignored, `tee` goes on feeding the relay where the journal is away. */
+const ALSO_TO_JOURNAL = 'trap "" PIPE; { tee /dev/fd/3 | systemd-cat --identifier="$2" --level-prefix=false; } 3>&1 |';
 
 /** Between two looks at a relay that is about to end, in milliseconds. */
 const LOOK_MS = 2;
@@ -51,14 +55,35 @@ export async function openOutput(files: Files, log: string, options: RelayOption
   return { ...output, stdio: ['ignore', output.descriptor, output.descriptor] };
 }
 
-/** The same for a process that opens `files.output` itself, as the launcher in a container does. */
-export async function offerOutput(files: Files, log: string, options: RelayOptions): Promise<Outcome<'offered'>> {
+/**
+ * The same for a process that opens `files.output` itself, as the launcher in a container does. With
+ * `journalIdentifier`, systemd's journal gets a copy under that name.
+ */
+export async function offerOutput(
+  files: Files,
+  log: string,
+  options: RelayOptions,
+  journalIdentifier?: string,
+): Promise<Outcome<'offered'>> {
   await makeOutput(files);
   using input = opened(files.output, constants.O_RDONLY | constants.O_NONBLOCK);
-  const words = [`${DEAF}; ${AWAIT_WRITER}; ${RELAY}`, 'idunn-log', files.output];
+  const words =
+    journalIdentifier === undefined
+      ? [`${DEAF}; ${AWAIT_WRITER}; ${RELAY}`, 'idunn-log', files.output]
+      : [`${DEAF}; ${AWAIT_WRITER}; ${ALSO_TO_JOURNAL} ${RELAY}`, 'idunn-log', files.output, journalIdentifier];
   return startRelay(words, input, log, options)
     ? ok('offered')
     : notStartable(SHELL, 'no process could be made for it');
+}
+
+/** Starts the relay that the processes of this manager need, if they need one. */
+export async function offerOutputFor(
+  { writesToFifo, copiesToJournal }: Pick<ProcessManager, 'writesToFifo' | 'copiesToJournal'>,
+  files: Files,
+  { target, log }: Pick<StartRequest, 'target' | 'log'>,
+  options: RelayOptions,
+): Promise<Outcome<unknown>> {
+  return writesToFifo ? offerOutput(files, log, options, copiesToJournal && target) : ok(null);
 }
 
 /** Call once the process has ended. Resolves when all that it wrote is in its log, and removes the fifo. */
@@ -82,7 +107,7 @@ function startRelay(words: readonly string[], input: Opened, log: string, { dele
   const relay = bornInside(helperGroups(delegated ?? null), () =>
     spawn(SHELL, ['-c', ...words], {
       cwd: '/',
-      env: { PATH: '/usr/bin:/bin' },
+      env: { PATH: '/usr/bin:/bin:/run/current-system/sw/bin' },
       detached: true,
       stdio: [input.descriptor, file.descriptor, 'ignore'],
     }),

@@ -27,8 +27,10 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   /** Of a manager that allocates users: the target's two. They keep their numbers until they are released. */
   reserveUsers?(target: string): Promise<Outcome<WorkloadIdentity>>;
   releaseUsers?(target: string): Promise<Outcome<'released'>>;
-  /** Its processes write into the fifo `output` of their activation, which the supervisor relays to the log. */
+  /** Its processes write into their fifo `output`, which the supervisor relays to the log. */
   readonly writesToFifo?: true;
+  /** That relay also copies the output to systemd's journal, under the target's name. */
+  readonly copiesToJournal?: true;
   /** Of a manager whose output reaches the logs late: resolves when all so far is there, and with `last` for good. */
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
@@ -65,6 +67,15 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly runs: RunsAs | null;
   /** All that the process needs of this machine's files, at the same paths: release, activation, sockets and state. */
   readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
+  /** The mounts that show the launch's scratch paths and stores in its artifact; absent where it has none. */
+  readonly binds?: readonly Bind[];
+}
+
+/** A bind mount. Its source is a path of the machine, whatever other mounts cover. */
+export interface Bind {
+  readonly source: string;
+  readonly destination: string;
+  readonly writable: boolean;
 }
 
 export interface ManagedProcess {

@@ -42,6 +42,8 @@ interface Reader {
 /**
  * Copies the output of units from the journal to their logs, which are rotated and redacted like all others. A copy is
  * named by the file of its bookmark, so that the next daemon goes on where this one died.
+ *
+ * Only units that an older Idunn started have a bookmark. They outlive its upgrade, and write to the journal alone.
  */
 export class JournalCopier {
   readonly #timers: Timers;
@@ -51,12 +53,6 @@ export class JournalCopier {
 
   constructor(timers: Timers) {
     this.#timers = timers;
-  }
-
-  /** A unit that is started again under its name keeps its bookmark. */
-  begin(file: string, unit: string, log: string): void {
-    appendFileSync(log, '', { mode: 0o600 });
-    if (readBookmark(file) === null) writeBookmark(file, { unit, log, cursor: null });
   }
 
   follow(file: string): void {

@@ -3,9 +3,10 @@ import { dirname, join } from 'node:path';
 import { absent, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
-import { activationFiles } from '../activations/activation-directory.ts';
 import { messageOf } from '../errors.ts';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../files.ts';
+import { joinedFiles } from '../process/join/joined-files.ts';
+import { processFiles } from '../process/process-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';
 import { Turns } from '../turns.ts';
 import { Bus, BusError, SYSTEM_BUS, type UnitProperty } from './bus.ts';
@@ -40,7 +41,9 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
   const journal = new JournalCopier(timers);
   const turns = new Turns();
 
-  const filesOf = (name: string) => activationFiles(runtime, name.replace(/\..*/, ''));
+  const filesOf = (name: string) => processFiles(runtime, name.replace(/\..*/, ''));
+  const outputOf = (name: string): string =>
+    (name.includes('.') ? joinedFiles(filesOf(name), name.slice(name.indexOf('.') + 1)) : filesOf(name)).output;
   const environmentOf = (name: string): string => join(filesOf(name).own, 'units', `${name}.env`);
   const bookmarkOf = (name: string): string => join(filesOf(name).own, 'units', name + BOOKMARK);
   const read = async (unit: string): Promise<UnitFacts> => unitSchema.parse(await bus.properties(unitPath(unit)));
@@ -57,16 +60,20 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     const { name, contract, request, runs } = asked;
     const unit = unitName(fleet, contract, name);
     const environmentFile = environmentOf(name);
-    const site = { unit, files: filesOf(name), environmentFile, daemonUnit: await daemonUnit() };
+    const site = {
+      unit,
+      files: filesOf(name),
+      output: outputOf(name),
+      environmentFile,
+      daemonUnit: await daemonUnit(),
+    };
     const properties = unitProperties(asked, site);
     await makeDirectory(dirname(environmentFile));
     await placePrivate(environmentFile, environmentText(asked.words.environment));
-    journal.begin(bookmarkOf(name), unit, request.log);
     known.set(unitPath(unit), name);
     const result = await startUnit(unit, properties);
     // Without the file no second start of the unit gets as far as the program. A reload resets the start limit.
     await unlinkIfThere(environmentFile);
-    journal.follow(bookmarkOf(name));
     const facts = await read(unit);
     const code = exitOf(facts)?.code ?? 0;
     if (facts.ExecMainPID === 0 || (result !== 'done' && code >= FIRST_SETUP_CODE)) {
@@ -103,6 +110,8 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
   }
 
   return {
+    writesToFifo: true,
+    copiesToJournal: true,
     start: (asked) => answer(start(asked)),
     async find(name, contract) {
       const unit = unitName(fleet, contract, name);

@@ -25,7 +25,8 @@ function propertiesOf(contract: Partial<SystemdContract> = {}, limits = {}): Rec
     runs: { uid: 901, gid: 801, stateGid: 700 },
     paths: { read: ['/opt', '/home/ada/node'], write: ['/run/idunn/a/1', '/srv/shop'] },
   } as unknown as ManagedStart<SystemdContract>;
-  const properties = unitProperties(start, { unit: UNIT, files: FILES, environmentFile: '/e', daemonUnit: null });
+  const site = { unit: UNIT, files: FILES, output: '/o', environmentFile: '/e', daemonUnit: null };
+  const properties = unitProperties(start, site);
   return Object.fromEntries(properties.map(([name, [, value]]) => [name, value]));
 }
 

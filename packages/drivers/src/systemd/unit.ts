@@ -10,6 +10,8 @@ export interface UnitSite {
   readonly files: Pick<ActivationFiles, 'secrets' | 'keptSecrets'>;
   /** Every user can read a unit's properties, and only root this file. */
   readonly environmentFile: string;
+  /** The fifo that takes its output. The journal's socket could not be opened as `/dev/stdout`. */
+  readonly output: string;
   /** The service that the daemon runs in, if it does. */
   readonly daemonUnit: string | null;
 }
@@ -42,9 +44,8 @@ export function unitProperties(start: Start, site: UnitSite): readonly UnitPrope
     ['IgnoreSIGPIPE', ['b', false]],
     // Order only: at shutdown the daemon stops first, and so takes no workload's end for a crash.
     ['Before', ['as', site.daemonUnit === null ? [] : [site.daemonUnit]]],
-    ['StandardOutput', ['s', 'journal']],
-    ['SyslogIdentifier', ['s', request.target]],
-    ['SyslogLevelPrefix', ['b', false]],
+    ['StandardOutputFileToAppend', ['s', site.output]],
+    ['StandardError', ['s', 'inherit']],
     ...user(start),
     ...hardening(contract.relaxed),
     ...view(start, site),
@@ -67,14 +68,16 @@ function user({ runs, contract, request }: Start): readonly UnitProperty[] {
 }
 
 /** What the process sees of the machine's files, beyond what the hardening leaves. */
-function view({ paths, contract, request }: Start, { unit, files }: UnitSite): readonly UnitProperty[] {
+function view({ paths, contract, request, binds = [] }: Start, { unit, files }: UnitSite): readonly UnitProperty[] {
   const { relaxed, mounts, devices } = contract;
   const secrets = request.launch.secrets.map(({ name }) => [name, join(files.keptSecrets, name)]);
   const bind = (source: string, destination = source): unknown[] => [source, destination, false, MS_REC];
   const uncovered = (list: readonly string[]): unknown[] =>
     list.filter((path) => isCovered(path, relaxed)).map((path) => bind(path));
   const mounted = (writable: boolean): unknown[] =>
-    mounts.filter((mount) => mount.writable === writable).map((mount) => bind(mount.source, mount.destination));
+    [...binds, ...mounts]
+      .filter((mount) => mount.writable === writable)
+      .map((mount) => bind(mount.source, mount.destination));
   // The program finds its credentials where it finds its secrets under every driver.
   const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
   const hasOwnDevices = !relaxed.includes('private-devices');

@@ -11,6 +11,11 @@ import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
+const BESIDE_UNITS = 'it needs a user in [workload] of the binding, and bubblewrap on the machine';
+
+/** A migration is no unit. Idunn's sandbox confines it instead, and a dynamic user exists only for a unit. */
+const isSandboxedBesideUnits = ({ workload }: Binding, { unconfined }: HostFacts): boolean =>
+  workload.driver === 'systemd' && workload.user !== undefined && !unconfined;
 
 /** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
@@ -18,9 +23,10 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
   const { state, workload, region } = binding;
   if (state === undefined) return [];
   const where = region === undefined ? `with the driver "${workload.driver}"` : 'in a region';
-  const isSupported = region === undefined && workload.driver === 'process';
+  const isSupported = region === undefined && (workload.driver === 'process' || isSandboxedBesideUnits(binding, host));
+  const wayOut = region === undefined && workload.driver === 'systemd' ? BESIDE_UNITS : null;
   if (!isSupported && asked.recipe.release_command !== undefined) {
-    const message = `[release_command] ${where}: not yet supported; ${IN_START_SCRIPT}`;
+    const message = `[release_command] ${where}: ${wayOut ?? `not yet supported; ${IN_START_SCRIPT}`}`;
     const related = document.place(region === undefined ? ['workload', 'driver'] : ['region']);
     return [faultAt(asked.document, ['release_command'], 'feature-not-yet-supported', message, related)];
   }
@@ -44,7 +50,7 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
   }
   if (isSupported || (state.transition === 'none' && state.backup_on_deploy !== true)) return faults;
   const field = state.transition === 'none' ? 'backup_on_deploy' : 'transition';
-  const message = `state.${field} ${where}: not yet supported`;
+  const message = `state.${field} ${where}: ${wayOut ?? 'not yet supported'}`;
   return [...faults, faultAt(document, ['state', field], 'feature-not-yet-supported', message)];
 }
 

@@ -55,10 +55,9 @@ test('planning refuses them where no mount namespace can be made', () => {
   assert.equal(faults(), '');
   assert.match(faults(binding(), hostFacts({ unconfined })), /writable-paths-unavailable.*not installed\. Install it/);
   const managed = docsExample('binding').replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '');
-  assert.match(
-    faults(binding(`${managed}\n[workload]\ndriver = "systemd"\n`)),
-    /the driver "systemd" cannot.*use driver = "process"/,
-  );
+  const under = (driver: string) => binding(`${managed}\n[workload]\ndriver = "${driver}"\n`);
+  assert.equal(faults(under('systemd'), hostFacts({ unconfined })), '');
+  assert.match(faults(under('nomad')), /the driver "nomad" cannot.*use driver = "process"/);
 });
 
 test('planning asks for bubblewrap also where the target keeps no state', () => {

@@ -18,7 +18,7 @@ export function compileWritable({ service, state }: Recipe): Pick<LaunchContract
   return scratch.length + mounts.length === 0 ? {} : { writable: { artifact, scratch, mounts } };
 }
 
-/** Writable paths need a mount namespace, which Idunn makes with bubblewrap for the processes that it starts itself. */
+/** Writable paths need a mount namespace, which systemd makes for a unit, and bubblewrap for any other process. */
 export function checkWritableHere(
   { recipe, document }: RecipeDocument,
   bound: BindingDocument,
@@ -28,13 +28,13 @@ export function checkWritableHere(
   if (first === undefined || recipe.service?.image !== undefined) return [];
   const { driver } = bound.binding.workload;
   const name = fieldName(first.at);
-  if (driver === 'systemd' || driver === 'nomad') {
+  if (driver === 'nomad') {
     const message =
       `${name}: the driver "${driver}" cannot make a path of the artifact writable; use driver = "process", ` +
       'or give the program a path by a slot such as {state-path:ID}';
     return [faultAt(document, first.at, 'feature-not-yet-supported', message, bound.document.place(['workload']))];
   }
-  if (unconfined === null) return [];
+  if (unconfined === null || driver === 'systemd') return [];
   const message = `${name} needs bubblewrap. ${unconfined.reason} ${unconfined.remedy}`;
   return [faultAt(document, first.at, 'writable-paths-unavailable', message.replace(/\.$/, ''))];
 }

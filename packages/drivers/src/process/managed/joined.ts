@@ -7,8 +7,10 @@ import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FoundProcess } from '../find.ts';
 import { joinedFiles, joinedNames } from '../join/joined-files.ts';
 import type { ProcessDriverOptions } from '../options.ts';
+import { offerOutputFor } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { readTicket, type Ticket } from '../ticket.ts';
+import { bindsFor } from '../writable/binds.ts';
 import { pathsOf } from './paths.ts';
 import type { Managed, ManagedProcesses } from './processes.ts';
 
@@ -35,8 +37,15 @@ export class ManagedJoins {
     const { activation, manager: contract } = ticket;
     const [name, files] = [`${activation}.${request.name}`, this.#files(activation, request.name)];
     const paths = pathsOf(request, words, null, files, this.#options);
-    const start = { name, contract, request, words, runs: runs ?? null, paths };
-    const started = await this.#processes.start({ name, files, ticket, contract }, start, begin);
+    const manager = await this.#processes.names.manager(contract.driver);
+    if (!manager.ok) return manager;
+    const binds = await bindsFor(request, runs ?? null, this.#options);
+    if (!binds.ok) return binds;
+    const start = { name, contract, request, words, runs: runs ?? null, paths, ...binds.value };
+    const started = await this.#processes.start({ name, files, ticket, contract }, start, async () => {
+      const begun = await begin();
+      return begun.ok ? offerOutputFor(manager.value, files, request, this.#options) : begun;
+    });
     if (started.ok) return ok({ identity: started.value });
     const exit = this.#processes.names.exit(name);
     return exit === null ? started : ok({ exit });

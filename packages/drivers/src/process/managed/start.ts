@@ -5,9 +5,10 @@ import type { StartRequest } from '../../supervisor/start-request.ts';
 import { orderLauncher } from '../gate/launcher-birth.ts';
 import { whenGateStateKnown } from '../gate/open-gate.ts';
 import { executed } from '../launched.ts';
-import { offerOutput } from '../output.ts';
+import { offerOutputFor } from '../output.ts';
 import { earlierStart, handleOf, runsAs, type StartSite, spent, ticketFor } from '../start.ts';
 import { readTicket, takeTicket } from '../ticket.ts';
+import { bindsFor } from '../writable/binds.ts';
 import { pathsOf } from './paths.ts';
 import type { ManagedProcesses } from './processes.ts';
 
@@ -26,11 +27,13 @@ export async function startManaged(
   }
   const manager = await processes.names.manager(contract.driver);
   if (!manager.ok) return manager;
-  const { images, writesToFifo } = manager.value;
+  const { images } = manager.value;
   const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { words, marks } = program.value;
   const runs = await runsAs(request, files);
+  const binds = await bindsFor(request, runs, options);
+  if (!binds.ok) return binds;
   const isGated = request.start === 'gated';
   const ordered = isGated || images ? await orderLauncher(request, words, [], files, runs, images?.inside) : ok(null);
   if (!ordered.ok) return ordered;
@@ -43,10 +46,10 @@ export async function startManaged(
   const paths = pathsOf(request, words, launcher?.words ?? null, files, options);
   const started = await processes.start(
     { name, files, ticket, contract },
-    { name, contract, request, words: launcher?.words ?? words, runs, paths },
+    { name, contract, request, words: launcher?.words ?? words, runs, paths, ...binds.value },
     async () => {
       if (!(await takeTicket(files, ticket))) return spent(name);
-      return writesToFifo ? offerOutput(files, request.log, options) : ok('taken');
+      return offerOutputFor(manager.value, files, request, options);
     },
   );
   if (!started.ok) return started;

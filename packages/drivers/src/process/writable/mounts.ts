@@ -20,39 +20,56 @@ export interface View {
   readonly places: readonly Place[];
 }
 
+/** One step towards a view. A later one covers an earlier one at the same destination. */
+export type Mount =
+  | { readonly kind: 'sealed' | Place['kind']; readonly source: string; readonly destination: string }
+  | { readonly kind: 'empty'; readonly destination: string };
+
+const OPTIONS = { sealed: '--ro-bind', directory: '--bind', link: '--symlink' } as const;
+
 /**
- * The words by which bubblewrap shows the artifact read-only, with its places in it. Every sealed file keeps its real
- * path and its inode, and the release on disk is not touched (I2). `release`: where the sandbox shows the release.
+ * What shows the artifact read-only, with its places in it. Every sealed file keeps its real path and its inode, and
+ * the release on disk is not touched (I2). `release`: where the process sees the release.
  */
-export function viewWords(view: View | null, release: string = view?.release ?? ''): readonly string[] {
-  if (view === null) return [];
-  const [from, to] = [join(view.release, view.artifact), join(release, view.artifact)];
-  return ['--ro-bind', from, to, ...directoryWords(from, to, view.places)];
+export function viewMounts(view: View, release: string = view.release): readonly Mount[] {
+  const [source, destination] = [join(view.release, view.artifact), join(release, view.artifact)];
+  return [{ kind: 'sealed', source, destination }, ...directoryMounts(source, destination, view.places)];
+}
+
+/** The same in bubblewrap's words. */
+export function viewWords(view: View | null, release?: string): readonly string[] {
+  const mounts = view === null ? [] : viewMounts(view, release);
+  return [
+    ...mounts.flatMap((one) =>
+      one.kind === 'empty' ? ['--tmpfs', one.destination] : [OPTIONS[one.kind], one.source, one.destination],
+    ),
+    ...mounts.flatMap(({ kind, destination }) => (kind === 'empty' ? ['--remount-ro', destination] : [])),
+  ];
 }
 
 /**
- * A directory that lacks a mount point, or is to hold a link, is made anew in memory from mounts of its entries.
+ * A directory that lacks a mount point, or is to hold a link, is made anew from mounts of its entries.
  * `from` is `null` for one that the release does not have. The paths of `places` are relative to it.
  */
-function directoryWords(from: string | null, to: string, places: readonly Place[]): readonly string[] {
+function directoryMounts(from: string | null, to: string, places: readonly Place[]): readonly Mount[] {
   const entries = from === null ? [] : readdirSync(from, { withFileTypes: true });
   const sealed = new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name));
   const byName = Map.groupBy(places, ({ path }) => path.split('/', 1)[0] ?? '');
   const placeAt = (name: string): Place | undefined => places.find(({ path }) => path === name);
-  const inside = [...byName].flatMap(([name, below]) => {
+  const inside = [...byName].flatMap(([name, below]): readonly Mount[] => {
     const place = placeAt(name);
-    if (place !== undefined) return [place.kind === 'link' ? '--symlink' : '--bind', place.source, join(to, name)];
+    if (place !== undefined) return [{ kind: place.kind, source: place.source, destination: join(to, name) }];
     const relative = below.map((one) => ({ ...one, path: one.path.slice(name.length + 1) }));
-    return directoryWords(from !== null && sealed.has(name) ? join(from, name) : null, join(to, name), relative);
+    return directoryMounts(from !== null && sealed.has(name) ? join(from, name) : null, join(to, name), relative);
   });
   if ([...byName.keys()].every((name) => sealed.has(name) && placeAt(name)?.kind !== 'link')) return inside;
-  const kept = entries.flatMap((entry) => {
+  const kept = entries.flatMap((entry): readonly Mount[] => {
     const { name, parentPath } = entry;
     if (placeAt(name) !== undefined) return [];
     const [source, destination] = [join(parentPath, name), join(to, name)];
     return entry.isSymbolicLink()
-      ? ['--symlink', readlinkSync(source), destination]
-      : ['--ro-bind', source, destination];
+      ? [{ kind: 'link', source: readlinkSync(source), destination }]
+      : [{ kind: 'sealed', source, destination }];
   });
-  return ['--tmpfs', to, ...kept, ...inside, '--remount-ro', to];
+  return [{ kind: 'empty', destination: to }, ...kept, ...inside];
 }

@@ -27,15 +27,27 @@ export function makeScratch(
   { index, sealed }: { readonly index: number; readonly sealed: string },
   runs: RunsAs | null,
 ): Promise<string> {
+  return makeOnce(roots, activation, String(index), async (draft) => {
+    if (isDirectory(sealed)) await copyEntries(sealed, draft);
+    if (runs !== null) await giveTo(draft, runs);
+  });
+}
+
+/** Answers a directory that goes with the activation. `fill` is called only if it is not there yet. */
+export function makeOnce(
+  roots: Roots,
+  activation: string,
+  name: string,
+  fill: (draft: string) => Promise<void>,
+): Promise<string> {
   const own = scratchOf(roots, activation);
-  const directory = join(own, String(index));
+  const directory = join(own, name);
   return turns.take(own, async () => {
     if (existsSync(directory)) return directory;
     const draft = `${directory}${DRAFT}`;
     await removeTree(draft);
     await makeDirectory(draft);
-    if (isDirectory(sealed)) await copyEntries(sealed, draft);
-    if (runs !== null) await giveTo(draft, runs);
+    await fill(draft);
     await rename(draft, directory);
     return directory;
   });

@@ -7,6 +7,7 @@ import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { createSandboxFinder } from '../rehearsal/sandbox.ts';
 import { Bench, must, RELEASE } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
+import { bindsFor } from './binds.ts';
 
 const sandbox = await createSandboxFinder(() => findBubblewrap())();
 const skip = !sandbox.ok && sandbox.refusal.reason;
@@ -53,4 +54,13 @@ test('a path behind a link of the release, and a machine without bubblewrap, are
   };
   assert.match(await whyNot('here/tmp'), /On the way to here\/tmp, here is a link or a file/);
   assert.match(await whyNot('tmp'), /Bubblewrap is not installed/);
+});
+
+test('I11: a file whose name would add a line to a unit is refused', async (t) => {
+  const bench = new Bench(t);
+  writeFileSync(bench.file('two\nlines'), '');
+  const launch = withScratch(bench, 'tmp');
+  const request = bench.launchRequest(must(await bench.driver.mint(bench.mintRequest(launch))), launch);
+  const binds = await bindsFor(request, null, bench.options);
+  assert.match(binds.ok ? '' : binds.refusal.reason, /systemd cannot mount "two\\nlines"/);
 });
