@@ -21,13 +21,19 @@ test('requests wait long unless the binding sets hold_ms, even to the value of a
   for (const ms of [300, 2_000, 15_000, 60_000]) assert.equal(holdWith(`hold_ms = ${ms}`), ms);
 });
 
+test('a plan without hold_ms waits long, also after a later binding has set the other default', () => {
+  const without = compileRoute(binding(), 'http') ?? assert.fail();
+  const later = binding(change(docsExample('binding'), '[route]', '[route]\nhold_ms = 15000'));
+  assert.equal(longestHoldMs(without, explicitWaits(later)), longestHoldMs(without));
+});
+
 test('a rehearsal gets as long as the real start, unless the binding sets its timeout_ms', () => {
   const timeOf = (timeoutMs: number, explicit: readonly string[] = []) => {
     const plan = { ...examplePlan(), rehearsal: { timeoutMs, copyLimitBytes: 1 } };
     return withRehearsalTime(plan, explicit).rehearsal?.timeoutMs;
   };
   assert.deepEqual([timeOf(30_000), timeOf(5_000)], [examplePlan().deadlines.readyMs, 5_000]);
-  assert.equal(timeOf(30_000, ['rehearsal.timeout_ms']), 30_000);
+  assert.equal(timeOf(30_000, ['rehearsal.timeout_ms=30000']), 30_000);
 });
 
 test('a pause that nobody measured may last as long as the deadlines of the stop and the start', () => {

@@ -21,19 +21,22 @@ const DEFAULTS: Record<'route.hold_ms' | 'route.hold_requests' | 'rehearsal.time
   'rehearsal.timeout_ms': [DEFAULT_REHEARSAL_MS],
 };
 
-export type WaitSetting = keyof typeof DEFAULTS;
+type WaitSetting = keyof typeof DEFAULTS;
 
-/** The settings that the binding sets to a default's value, which the plan cannot tell from leaving them out. */
-export function explicitWaits({ document }: BindingDocument): readonly WaitSetting[] {
-  return (Object.keys(DEFAULTS) as WaitSetting[]).filter((setting) => {
+/**
+ * The settings that the binding sets to a default's value, which the plan cannot tell from leaving them out. Each is
+ * `SETTING=VALUE`, because a rollback holds the list against an older plan.
+ */
+export function explicitWaits({ document }: BindingDocument): readonly string[] {
+  return (Object.keys(DEFAULTS) as WaitSetting[]).flatMap((setting) => {
     const [table = '', key = ''] = setting.split('.');
     const value = (document.value[table] as Readonly<Record<string, unknown>> | undefined)?.[key];
-    return DEFAULTS[setting].includes(Number(value));
+    return DEFAULTS[setting].includes(Number(value)) ? `${setting}=${Number(value)}` : [];
   });
 }
 
 const isLeftOut = (setting: WaitSetting, ms: number, explicit: readonly string[]): boolean =>
-  DEFAULTS[setting].includes(ms) && !explicit.includes(setting);
+  DEFAULTS[setting].includes(ms) && !explicit.includes(`${setting}=${ms}`);
 
 /** How long a request may wait for a deployment, whatever its rehearsal measures. */
 export const longestHoldMs = ({ holdMs }: RouteContract, explicit: readonly string[] = []): number =>

@@ -28,7 +28,7 @@ test('the pause is announced from the rehearsal, with a warning if a hold_ms of 
     return decision.kind === 'persist' ? [decision.pause?.holdMs, decision.entered[0]?.note] : [];
   };
   assert.deepEqual(told(), [LONG_HOLD_MS, 'expected pause 5 s; requests wait meanwhile']);
-  assert.deepEqual(told({ ...TARGET, explicitWaits: ['route.hold_ms'] }), [
+  assert.deepEqual(told({ ...TARGET, explicitWaits: ['route.hold_ms=2000'] }), [
     2_000,
     'expected pause 5 s, longer than route.hold_ms allows (2 s), so requests will fail',
   ]);

@@ -57,7 +57,7 @@ function holdIn(tx: typeof gated, more: Partial<DeployEvidence> = {}) {
 test('by default requests wait out the whole handover, and the term covers the stop', () => {
   const { waitMs, termMs } = holdIn(gated);
   assert.deepEqual([waitMs, termMs], [LONG_HOLD_MS, 2_000 + FINISH_MS + graceMs(NEW.plan)]);
-  const explicit = holdIn(gated, { target: { ...TARGET, explicitWaits: ['route.hold_ms'] } });
+  const explicit = holdIn(gated, { target: { ...TARGET, explicitWaits: ['route.hold_ms=2000'] } });
   assert.deepEqual([explicit.waitMs, explicit.termMs], [undefined, 2_000]);
 });
 
