@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { DatabaseSync } from 'node:sqlite';
+import { type TestContext, test } from 'node:test';
 import type { TargetStatus } from '@idunn/client';
 import { makeFleet } from './lib/fleet.ts';
 import { addNotes } from './lib/notes.ts';
 import { until } from './lib/until.ts';
 
-test('with source.poll each new commit is deployed, once', async (t) => {
+/** A fleet whose target `notes` serves, and is polled every second. */
+async function polledFleet(t: TestContext) {
   const fleet = await makeFleet(t);
-  const daemon = await fleet.daemon();
+  let daemon = await fleet.daemon();
   const notes = await addNotes(fleet);
   const binding = join(fleet.directory, 'bindings/notes.toml');
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('[source]', '[source]\npoll = "1s"'));
@@ -31,12 +33,28 @@ test('with source.poll each new commit is deployed, once', async (t) => {
       return times.size > 2;
     });
   };
-  const asked = async (): Promise<number> => {
+  const accepted = async () => {
     const history = await fleet.client.history({ subject: 'notes', limit: 1_000 });
     assert.ok(history.ok);
-    return history.value.entries.filter(({ kind, actor }) => kind === 'command.accepted' && actor === 'poll').length;
+    return history.value.entries.filter(({ kind, actor }) => kind === 'command.accepted' && actor === 'poll');
+  };
+  const asked = async (): Promise<number> => (await accepted()).length;
+  /** Kills the daemon, and starts the next after `meanwhile`. */
+  const crash = async (meanwhile?: () => unknown): Promise<void> => {
+    process.kill(daemon, 'SIGKILL');
+    await until(
+      () => fleet.client.version(),
+      ({ ok }) => !ok,
+    );
+    await meanwhile?.();
+    daemon = await fleet.daemon();
   };
   await idunn('up', 'notes');
+  return { fleet, notes, idunn, status, settledAt, accepted, asked, crash };
+}
+
+test('with source.poll each new commit is deployed, once', async (t) => {
+  const { fleet, notes, idunn, status, settledAt, asked, crash } = await polledFleet(t);
 
   const one = await notes.release('one');
   await settledAt(one);
@@ -48,12 +66,7 @@ test('with source.poll each new commit is deployed, once', async (t) => {
 
   const broken = await notes.release('broken', 'process.exit(1);');
   await settledAt(broken);
-  process.kill(daemon, 'SIGKILL');
-  await until(
-    () => fleet.client.version(),
-    ({ ok }) => !ok,
-  );
-  await fleet.daemon();
+  await crash();
   await settledAt(broken);
   assert.deepEqual([await notes.served(), await asked()], ['nothing', 2]);
   assert.match(
@@ -79,4 +92,46 @@ test('with source.poll each new commit is deployed, once', async (t) => {
   await notes.release('while down');
   await until(status, (seen) => seen?.poll?.state === 'paused');
   assert.equal(await asked(), 4);
+});
+
+test('I6: a daemon that dies before or after it submits a commit deploys that commit once', async (t) => {
+  const { fleet, notes, idunn, status, settledAt, accepted, asked, crash } = await polledFleet(t);
+  /** No signal can be aimed between two writes. So the test writes the record that such a death leaves. */
+  const leaveIntent = (commit: string, operationId: string): void => {
+    using records = new DatabaseSync(join(fleet.work, 'state/records.sqlite'), { timeout: 5_000 });
+    const value = { intent: { commit, operationId }, schema: 'idunn.poll/v1', seen: [], target: 'notes' };
+    const { changes } = records.prepare("UPDATE record SET value = ? WHERE kind = 'poll'").run(JSON.stringify(value));
+    assert.equal(changes, 1);
+  };
+  const diesBeforeSubmitting = async (operationId: string, release: () => Promise<string>): Promise<string> => {
+    let commit = '';
+    await crash(async () => leaveIntent((commit = await release()), operationId));
+    await settledAt(commit);
+    assert.ok(JSON.stringify(await accepted()).includes(`"${operationId}"`));
+    return commit;
+  };
+  const diesAfterSubmitting = async (operationId: string, commit: string): Promise<void> => {
+    await crash(() => leaveIntent(commit, operationId));
+    await settledAt(commit);
+  };
+  await until(status, (seen) => seen?.poll?.state === 'watching');
+
+  const one = await diesBeforeSubmitting('op-one', () => notes.release('one'));
+  assert.deepEqual([await notes.served(), await asked()], ['one', 1]);
+  await idunn('rollback', 'notes');
+  await diesAfterSubmitting('op-one', one);
+  assert.deepEqual([await notes.served(), await asked()], ['nothing', 1]);
+
+  const broken = await diesBeforeSubmitting('op-broken', () => notes.release('broken', 'process.exit(1);'));
+  await diesAfterSubmitting('op-broken', broken);
+  assert.deepEqual([await notes.served(), await asked()], ['nothing', 2]);
+
+  // The freeze keeps the deployment at work until the daemon has died.
+  await idunn('freeze', 'engage', 'notes', '--reason', 'a test');
+  const two = await notes.release('two');
+  await until(status, (seen) => seen?.health === 'waiting');
+  await crash();
+  await idunn('freeze', 'clear', 'notes');
+  await settledAt(two);
+  assert.deepEqual([await notes.served(), await asked()], ['two', 3]);
 });
