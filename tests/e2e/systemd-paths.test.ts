@@ -152,7 +152,7 @@ test('units of systemd open /dev/stdout, and write scratch paths and stores in t
     const fails = `if role == "release" and os.stat("/srv/shop").st_ino == ${await sh('stat -c %i /srv/shop')}`.trim();
     await writeFile(server.path('/opt/src/shop/app.py'), `${APP}${fails}: sys.exit(1)\n`);
     await assert.rejects(sh(`${COMMIT}; idunn up shop`), /migration-failed/);
-    assert.equal((await whenWorking())['rows'], `${before['rows']} web worker`);
+    assert.equal((await whenWorking())['rows'], `${String(before['rows'])} web worker`);
   });
 
   await t.test('nothing is left of scratch paths and relays', async () => {
