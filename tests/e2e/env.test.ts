@@ -96,10 +96,20 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     assert.deepEqual([(await served())['EMPTY'], (await states())['EMPTY']], ['', 'pending']);
   });
 
+  await t.test('the deployment of a change cannot undo a newer commit that came in between', async () => {
+    const saved = await fleet.client.changeVariables('shop', { variables: [{ name: 'B', value: '1' }], deploys: true });
+    assert.ok(saved.ok && saved.value.expect !== undefined);
+    await idunn(0, 'up', 'shop');
+    const { ref, expect } = saved.value;
+    const late = await fleet.client.command({ kind: 'up', operationId: 'late', target: 'shop', ref, expect });
+    assert.deepEqual([late.ok || late.refusal.code, (await served())['version']], ['state-changed', 'two']);
+  });
+
   await t.test('a slot, a wrong word and a deployment under way change nothing', async () => {
     const before = await readFile(binding, 'utf8');
     assert.match(await idunn(3, 'env', 'set', 'shop', 'A=1', 'PORT=5000'), /variable-has-slot/);
     assert.doesNotMatch(await idunn(2, 'env', 'set', 'shop', 'A=two', 'words'), /words/);
+    await fleet.commit({ 'shop/server.mjs': server('three') });
     await idunn(0, 'freeze', 'engage', 'shop', '--reason', 'a test');
     await idunn(4, 'up', 'shop', '--detach');
     assert.match(await idunn(3, 'env', 'set', 'shop', 'A=1'), /deployment-under-way/);

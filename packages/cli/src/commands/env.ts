@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import type { Answer, ChangeVariablesRequest, VariableChanges } from '@idunn/client';
+import type { Answer, ChangeVariablesRequest, RefusalAnswer, VariableChanges } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
 import { type CommonOptions, type Context, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -9,7 +9,10 @@ import { renderNotDeployed, renderVariableChanges, renderVariables } from '../re
 import { plain } from './authorize.ts';
 import type { FollowOptions } from './follow.ts';
 import { inFleet, valueOf } from './secret.ts';
-import { run } from './submit.ts';
+import { reject, run } from './submit.ts';
+
+/** A command for any target of the fleet spoils the preconditions of one attempt. */
+const DEPLOY_ATTEMPTS = 8;
 
 interface ChangeOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-restart`. */
@@ -30,23 +33,48 @@ export const changeVariables = (
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
     const deploys = options.restart !== false;
-    const saved = await save(context, target, typed, options);
+    const request = await requestOf(context, target, typed, options);
+    const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
     const shown = await show(context, Promise.resolve(saved), (changes) => renderVariableChanges(changes, deploys));
-    if (!saved.ok || !deploys || saved.value.ref === null) return shown;
-    const operationId = environment.freshId('op');
-    const code = await run(context, { kind: 'up', operationId, target, ref: saved.value.ref }, options);
+    if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shown;
+    const code = await deploy(context, request.value, { ...saved.value, ref: saved.value.ref }, options);
     if (code !== EXIT.done && code !== EXIT.going && !context.json) {
       printLines(environment.err, renderNotDeployed(saved.value));
     }
     return code;
   });
 
-async function save(
+/**
+ * Deploys what serves, unless another command was accepted since the change was saved: that may bring a newer commit,
+ * as polling does. Then the same request, which changes nothing more, tells what serves now.
+ */
+function deploy(
+  context: Context,
+  request: ChangeVariablesRequest,
+  { target, ref, expect }: VariableChanges & { readonly ref: string },
+  options: FollowOptions,
+  attemptsLeft = DEPLOY_ATTEMPTS - 1,
+): Promise<number> {
+  const again = async (why: RefusalAnswer): Promise<number> => {
+    const now = attemptsLeft === 0 ? null : await context.client.changeVariables(target, request);
+    if (now?.ok === true && now.value.ref !== null) {
+      return deploy(context, request, { ...now.value, ref: now.value.ref }, options, attemptsLeft - 1);
+    }
+    const reason = `Another command came before the deployment of the change to ${target}.`;
+    const remedy = `Run this command again when idunn status ${target} shows that the other has ended.`;
+    return reject(context, target, { ...why, reason, remedy });
+  };
+  const operationId = context.environment.freshId('op');
+  const up = { kind: 'up', operationId, target, ref, ...(expect && { expect }) } as const;
+  return run(context, up, options, { 'state-changed': again });
+}
+
+async function requestOf(
   { environment, client }: Context,
   target: string,
   typed: Typed,
   { restart = true, secret = false, force = false, reason }: ChangeOptions,
-): Promise<Answer<VariableChanges>> {
+): Promise<Answer<ChangeVariablesRequest>> {
   const variables: ChangeVariablesRequest['variables'] = [];
   for (const { name, value } of typed) {
     if (value !== undefined) {
@@ -64,7 +92,7 @@ async function save(
     variables.push({ name, value: read.value.toString() });
   }
   const why = reason === undefined ? {} : { reason };
-  return client.changeVariables(target, { variables, secret, force, deploys: restart, ...why });
+  return { ok: true, value: { variables, secret, force, deploys: restart, ...why } };
 }
 
 /** `idunn env list TARGET`. */

@@ -16,21 +16,24 @@ import { leftOut } from './left-out.ts';
 import { unmeasured } from './outcome-line.ts';
 import { printUrls } from './urls.ts';
 
-/** Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24). */
+/**
+ * Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24).
+ * `onRefusal`: what to do in place of printing a refusal, by its code.
+ */
 export async function run(
   context: Context,
   request: CommandRequest,
   options: FollowOptions,
-  withProviders?: (why: RefusalAnswer) => Promise<number>,
+  onRefusal: Readonly<Record<string, (why: RefusalAnswer) => Promise<number>>> = {},
 ): Promise<number> {
   const { environment, client } = context;
   const left = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
   const asked = { ...request, ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
   const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
-  if (!receipt.ok && receipt.refusal.code === 'providers-needed' && withProviders !== undefined) {
-    return withProviders(receipt.refusal);
+  if (!receipt.ok) {
+    const why = receipt.refusal;
+    return onRefusal[why.code]?.(why) ?? reject(context, 'target' in request ? request.target : null, why);
   }
-  if (!receipt.ok) return reject(context, 'target' in request ? request.target : null, receipt.refusal);
   const { transaction, target, asSealed } = receipt.value;
   if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
   environment.err.write(behind(receipt.value) + (await left));

@@ -1,4 +1,4 @@
-import type { CommandRequest } from '@idunn/client';
+import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
 import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
@@ -41,7 +41,7 @@ export async function up(environment: Environment, target: string, options: UpOp
   };
   // A batch carries no allowance, so the providers are deployed first.
   if (options.allowBreaking !== undefined) return run(context, request, options);
-  return run(context, request, options, async (alone) => {
+  const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('./batch.ts');
     return runBatch(
       context,
@@ -49,5 +49,6 @@ export async function up(environment: Environment, target: string, options: UpOp
       { ...options, operationId },
       alone,
     );
-  });
+  };
+  return run(context, request, options, { 'providers-needed': withProviders });
 }

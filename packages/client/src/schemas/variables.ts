@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { reasonShape } from './command.ts';
+import { expectShape, reasonShape } from './command.ts';
 
 const name = z
   .string()
@@ -65,5 +65,7 @@ export const variableChanges = z.object({
   ),
   /** The `ref` of an `up` that deploys what serves now. `null`: nothing serves. */
   ref: z.string().nullable(),
+  /** With `deploys`: the preconditions of that `up`, which hold while no other command has been accepted. */
+  ...expectShape,
 });
 export type VariableChanges = z.infer<typeof variableChanges>;

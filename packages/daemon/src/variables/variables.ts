@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { askedEntry, onDuty, type Requester } from '@idunn/authority';
+import { askedEntry, keyOf, onDuty, type Requester } from '@idunn/authority';
 import type { VariableChanges } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import {
@@ -55,6 +55,8 @@ export function variableParts(
     const bound = await bindingOf(target);
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
+    // Before the queue is read: a command that is accepted in between is then in the one, or changes the other.
+    const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
     const { served, atWork } = await standingOf(target);
     // Queued behind a deployment, the commit that serves now would undo it.
     if (request.deploys === true && atWork !== undefined) {
@@ -90,7 +92,8 @@ export function variableParts(
     }
     await record(target, changes, by);
     const ref = served === null ? null : pinnedRef(served);
-    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref });
+    const guard = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
+    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref, ...guard });
   };
 
   return {
