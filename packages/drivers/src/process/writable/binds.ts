@@ -1,13 +1,11 @@
-import { chmod, mkdir, symlink, writeFile } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { messageOf } from '../../errors.ts';
-import { isDirectory } from '../../files.ts';
 import type { Bind } from '../../supervisor/manager.ts';
 import type { RunsAs } from '../../user/words.ts';
-import { type Mount, viewMounts } from './mounts.ts';
+import { type ViewMount, viewMounts } from './mounts.ts';
 import { unavailable } from './namespace.ts';
-import { makeOnce } from './scratch.ts';
+import { makeMountPoints } from './scratch.ts';
 import { prepareView, type ViewOptions, type ViewRequest } from './view.ts';
 
 /**
@@ -35,10 +33,10 @@ export async function bindsFor(
     for (const [index, mount] of mounts.entries()) {
       if (mount.kind === 'link') continue;
       const { destination } = mount;
-      const entries = (): readonly Mount[] => mounts.filter((one) => dirname(one.destination) === destination);
+      const entries = (): readonly ViewMount[] => mounts.filter((one) => dirname(one.destination) === destination);
       const source =
         mount.kind === 'empty'
-          ? await makeOnce(options.roots, request.activation.activation, `view-${index}`, (to) => fill(to, entries()))
+          ? await makeMountPoints(options.roots, request.activation.activation, index, entries())
           : mount.source;
       binds.push({ source, destination, writable: mount.kind === 'directory' });
     }
@@ -46,14 +44,4 @@ export async function bindsFor(
   } catch (error) {
     return unavailable(`${messageOf(error)}.`, { remedy: 'Correct that, and run the command again.' });
   }
-}
-
-async function fill(directory: string, entries: readonly Mount[]): Promise<void> {
-  for (const entry of entries) {
-    const path = join(directory, basename(entry.destination));
-    if (entry.kind === 'link') await symlink(entry.source, path);
-    else if (entry.kind === 'empty' || isDirectory(entry.source)) await mkdir(path);
-    else await writeFile(path, '');
-  }
-  await chmod(directory, 0o755);
 }

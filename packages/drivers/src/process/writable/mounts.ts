@@ -21,7 +21,7 @@ export interface View {
 }
 
 /** One step towards a view. A later one covers an earlier one at the same destination. */
-export type Mount =
+export type ViewMount =
   | { readonly kind: 'sealed' | Place['kind']; readonly source: string; readonly destination: string }
   | { readonly kind: 'empty'; readonly destination: string };
 
@@ -31,7 +31,7 @@ const OPTIONS = { sealed: '--ro-bind', directory: '--bind', link: '--symlink' } 
  * What shows the artifact read-only, with its places in it. Every sealed file keeps its real path and its inode, and
  * the release on disk is not touched (I2). `release`: where the process sees the release.
  */
-export function viewMounts(view: View, release: string = view.release): readonly Mount[] {
+export function viewMounts(view: View, release: string = view.release): readonly ViewMount[] {
   const [source, destination] = [join(view.release, view.artifact), join(release, view.artifact)];
   return [{ kind: 'sealed', source, destination }, ...directoryMounts(source, destination, view.places)];
 }
@@ -51,19 +51,19 @@ export function viewWords(view: View | null, release?: string): readonly string[
  * A directory that lacks a mount point, or is to hold a link, is made anew from mounts of its entries.
  * `from` is `null` for one that the release does not have. The paths of `places` are relative to it.
  */
-function directoryMounts(from: string | null, to: string, places: readonly Place[]): readonly Mount[] {
+function directoryMounts(from: string | null, to: string, places: readonly Place[]): readonly ViewMount[] {
   const entries = from === null ? [] : readdirSync(from, { withFileTypes: true });
   const sealed = new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name));
   const byName = Map.groupBy(places, ({ path }) => path.split('/', 1)[0] ?? '');
   const placeAt = (name: string): Place | undefined => places.find(({ path }) => path === name);
-  const inside = [...byName].flatMap(([name, below]): readonly Mount[] => {
+  const inside = [...byName].flatMap(([name, below]): readonly ViewMount[] => {
     const place = placeAt(name);
     if (place !== undefined) return [{ kind: place.kind, source: place.source, destination: join(to, name) }];
     const relative = below.map((one) => ({ ...one, path: one.path.slice(name.length + 1) }));
     return directoryMounts(from !== null && sealed.has(name) ? join(from, name) : null, join(to, name), relative);
   });
   if ([...byName.keys()].every((name) => sealed.has(name) && placeAt(name)?.kind !== 'link')) return inside;
-  const kept = entries.flatMap((entry): readonly Mount[] => {
+  const kept = entries.flatMap((entry): readonly ViewMount[] => {
     const { name, parentPath } = entry;
     if (placeAt(name) !== undefined) return [];
     const [source, destination] = [join(parentPath, name), join(to, name)];

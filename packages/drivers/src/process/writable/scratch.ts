@@ -1,6 +1,6 @@
 import { constants, existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, readdir, readlink, rename, stat, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, copyFile, mkdir, readdir, readlink, rename, stat, symlink, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
 import { directoryName } from '../../activations/activation-directory.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
@@ -8,6 +8,7 @@ import { DRAFT, isDirectory, makeDirectory } from '../../files.ts';
 import { Turns } from '../../turns.ts';
 import { giveTo } from '../../user/give.ts';
 import type { RunsAs } from '../../user/words.ts';
+import type { ViewMount } from './mounts.ts';
 
 type Roots = WorkloadDriverOptions['roots'];
 
@@ -33,8 +34,26 @@ export function makeScratch(
   });
 }
 
+/** Answers a directory that holds these links, and a mount point for each other entry. */
+export function makeMountPoints(
+  roots: Roots,
+  activation: string,
+  index: number,
+  entries: readonly ViewMount[],
+): Promise<string> {
+  return makeOnce(roots, activation, `view-${index}`, async (draft) => {
+    for (const entry of entries) {
+      const path = join(draft, basename(entry.destination));
+      if (entry.kind === 'link') await symlink(entry.source, path);
+      else if (entry.kind === 'empty' || isDirectory(entry.source)) await mkdir(path);
+      else await writeFile(path, '');
+    }
+    await chmod(draft, 0o755);
+  });
+}
+
 /** Answers a directory that goes with the activation. `fill` is called only if it is not there yet. */
-export function makeOnce(
+function makeOnce(
   roots: Roots,
   activation: string,
   name: string,
