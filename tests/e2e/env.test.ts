@@ -30,14 +30,15 @@ test('env changes a variable of the commit that serves, without a commit or a bu
       'build.mjs': `import { writeFileSync } from 'node:fs';\nwriteFileSync('shop/built', crypto.randomUUID());\n`,
     },
     service:
-      'path = "server.mjs"\ninterpreter = "node"\nrequired_environment = ["PORT"]\nprotocol = "http"\nrouted = true',
+      'path = "server.mjs"\ninterpreter = "node"\nrequired_environment = ["PORT", "MODE"]\n' +
+      'protocol = "http"\nrouted = true',
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200',
     recipe:
       '[runner.build]\nprograms = ["node"]\n[[step]]\nid = "b"\nprofile = "build"\nargv = ["node", "shop/build.mjs"]\n',
     interpreter: { name: 'node', path: NODE },
     port,
     binding: `[runner.build]\nkind = "host-native"\nallowed_programs = { node = "${NODE}" }
-[environment]\n# Idunn chooses it.\nPORT = "{endpoint-port}"\nIDLE = "not asked for" # by hand\n`,
+[environment]\nMODE = "live"\n# Idunn chooses it.\nPORT = "{endpoint-port}"\nIDLE = "not asked for" # by hand\n`,
   });
   const binding = join(fleet.directory, 'bindings/shop.toml');
   await writeFile(binding, (await readFile(binding, 'utf8')).replaceAll('\n', '\r\n'));
@@ -73,7 +74,14 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     let said = await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-1', '--secret');
     said += await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-2', '--no-restart');
     assert.equal((await served())['_KEY'], 'quince-jam-1');
-    const expected = { EMPTY: 'deployed', IDLE: 'not-asked', ODD: 'deployed', PORT: 'deployed', _KEY: 'pending' };
+    const expected = {
+      EMPTY: 'deployed',
+      IDLE: 'not-asked',
+      MODE: 'deployed',
+      ODD: 'deployed',
+      PORT: 'deployed',
+      _KEY: 'pending',
+    };
     assert.deepEqual(await states(), expected);
     said += await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-3', '--json');
     const { _KEY, built } = await served();
@@ -108,6 +116,7 @@ test('env changes a variable of the commit that serves, without a commit or a bu
   await t.test('a slot, a wrong word and a deployment under way change nothing', async () => {
     const before = await readFile(binding, 'utf8');
     assert.match(await idunn(3, 'env', 'set', 'shop', 'A=1', 'PORT=5000'), /variable-has-slot/);
+    assert.match(await idunn(3, 'env', 'unset', 'shop', 'MODE', '--no-restart'), /variable-required/);
     assert.doesNotMatch(await idunn(2, 'env', 'set', 'shop', 'A=two', 'words'), /words/);
     await fleet.commit({ 'shop/server.mjs': server('three') });
     await idunn(0, 'freeze', 'engage', 'shop', '--reason', 'a test');

@@ -19,7 +19,7 @@ const commands = (): Promise<typeof Commands> => import('./commands/env.ts');
 const withChangeOptions = (command: Command): Command =>
   command
     .option('--no-restart', 'only save the change; the next up or restart applies it')
-    .option('--force', 'also change a variable that Idunn fills in, such as the port')
+    .option('--force', 'also change a variable that Idunn fills in, or unset one that the recipe requires')
     .addOption(reason)
     .addOption(detach)
     .addOption(timeout)

@@ -4,7 +4,7 @@ export const LIMITS = {
   membersPerRoute: 64,
   /** The most that a route contract may ask for. */
   contractHoldMs: 60_000,
-  contractHoldRequests: 65_536,
+  contractHoldRequests: 100_000,
   contractHoldBytes: 1_073_741_824,
   /** The longest hold; it ends by itself then. */
   holdTermMs: 120_000,

@@ -5,6 +5,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import {
   type BindingDocument,
   createLanes,
+  isAlwaysGiven,
   isStaticBinding,
   type Plan,
   parseBinding,
@@ -71,6 +72,12 @@ export function variableParts(
       const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;
       if (secret !== null) values.push({ name: secret, value: Buffer.from(value ?? '').toString('base64') });
       const [current] = listVariables(binding, served, new Set()).filter((one) => one.name === name);
+      const before = boundTo(binding, name);
+      // Such a variable reaches the program only because its recipe asks for it.
+      const isRequired = before !== null && !isAlwaysGiven(before) && current?.state === 'deployed';
+      if (value === null && isRequired && request.force !== true) {
+        return refused(refusal('variable-required', `The recipe of ${target} requires ${name}; nothing was changed.`));
+      }
       const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(written.value));
       if (!isDeployed) text = withVariable(text, name, written.value);
     }

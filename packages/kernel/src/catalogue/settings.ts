@@ -13,6 +13,12 @@ export const settingsErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'variable-required': {
+    reason: 'The recipe requires the variable, so no deployment would work without it.',
+    remedy: 'Give it another value, which may be empty. Or take it out of required_environment, deploy, and unset it.',
+    blame: 'user',
+    retry: 'final',
+  },
   'route-in-maintenance': {
     reason: 'The service is down for maintenance; the request was not sent.',
     remedy: 'Send the request again later.',
