@@ -197,3 +197,8 @@ test('a health check that speaks no HTTP names the port, but no path', () => {
   const proposal = proposed({ Dockerfile: 'FROM a\nHEALTHCHECK CMD nc -z localhost:8000' });
   assert.partialDeepStrictEqual(proposal, { image: { port: 8_000 }, health: { status: [404] } });
 });
+
+test('a directory that the program of an image stores uploads in is kept', () => {
+  const { stores } = proposed({ ...IMAGE, ...NODE, 'upload.js': "multer({ dest: 'uploads/' })" });
+  assert.partialDeepStrictEqual(stores, [{ mount: '/data' }, { mount: '/app/uploads' }]);
+});

@@ -4,6 +4,7 @@ import { type Answer, answered, declined } from '../../answer.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
+import { withWrittenDirectories } from '../guess/written-directories.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
@@ -78,7 +79,8 @@ function proposeImage(
   const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
   const image = describe(read, dockerfile.path, args);
   const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, builder: 'dockerfile' });
-  const known = { found, image, settings, stores: storesOf(facts, settings, readVariables(facts), target).stores };
+  const usual = { stores: storesOf(facts, settings, readVariables(facts), target).stores, scratch: [] };
+  const known = { found, image, settings, stores: withWrittenDirectories(facts, usual, true).stores };
   const databases = databasesOf(facts, known);
   const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
   const volumes = volumesOf(facts, wishes, known, databases.value.stores);
