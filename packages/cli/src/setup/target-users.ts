@@ -1,4 +1,6 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Answer, answered, boundNeeds, fleetIdIn } from '@idunn/client';
+import { holdLock, type LockAttempt } from '@idunn/kernel';
 import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { installedUnit, unitOf } from '../edge/unit.ts';
@@ -6,6 +8,10 @@ import { accountsOf, createAccount, namesFor, withAccounts } from './accounts.ts
 import { applyChanges, type SetupSite } from './apply.ts';
 import { existingAccounts, readRecord, recordFileOf } from './look.ts';
 import { NOTHING_MADE, writeRecord } from './model.ts';
+
+const USERS_LOCK = '/run/idunn-users.lock';
+const LOCK_ATTEMPTS = 1_000;
+const RETRY_MS = 100;
 
 /** The fleet that a command is about, if `idunn setup` has set it up. */
 export async function setUpFleet(environment: Environment, options: { fleet?: string }): Promise<SetupSite | null> {
@@ -38,8 +44,23 @@ export async function createUsers(
   const id = (await fleetIdIn(directory)) ?? '';
   const site = { ...opened.value, unit: unitOf(environment, id) };
   const file = recordFileOf(environment, id);
-  const record = await readRecord(file);
-  if (!record.ok) return record;
-  const actions = [writeRecord(file, withAccounts(record.value ?? NOTHING_MADE, missing))];
-  return applyChanges(site, [{ what: 'record the users', actions }, ...missing.map(createAccount)]);
+  // Two runs of `init` at once would each write the record without the other's users.
+  const lock = await lockUsers();
+  try {
+    const record = await readRecord(file);
+    if (!record.ok) return record;
+    const actions = [writeRecord(file, withAccounts(record.value ?? NOTHING_MADE, missing))];
+    return await applyChanges(site, [{ what: 'record the users', actions }, ...missing.map(createAccount)]);
+  } finally {
+    if (lock.kind === 'held') lock.release();
+  }
+}
+
+/** The pause is random, because two attempts at the same moment can both fail. */
+async function lockUsers(): Promise<LockAttempt> {
+  for (let attempt = 1; ; attempt += 1) {
+    const lock = holdLock(USERS_LOCK);
+    if (lock.kind !== 'elsewhere' || attempt === LOCK_ATTEMPTS) return lock;
+    await pause(Math.random() * RETRY_MS);
+  }
 }
