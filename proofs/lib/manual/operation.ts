@@ -103,7 +103,7 @@ export const shop: Chapter = [
   {
     page: 'docs/settings.md',
     begins: 'idunn env set',
-    answers: { API_KEY: 'echo quince-jam-42' },
+    answers: { 'Value of API_KEY (hidden)': 'echo quince-jam-42' },
     shows: /^(?![^]*quince)[^]*GREETING +Good morning[^]*LOG_LEVEL of shop: removed/,
   },
   {
