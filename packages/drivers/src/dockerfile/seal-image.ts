@@ -11,6 +11,8 @@ import { addOpened, homeOf } from './open-up.ts';
 import { BUILD_LABEL } from './prepare.ts';
 
 const LAYER = 'permissions.tar';
+/** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
+const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
 
 interface OpeningSite {
   /** Of the container that shows the image's files. It is never started. */
@@ -50,10 +52,12 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningS
   if (!listed.ok) return listed;
   // The binding's user has no home in the image, and the build may have installed packages into that of its own user.
   const { User, Env } = image.value.Config;
-  const home = Env?.some((line) => line.startsWith('HOME=')) === true ? null : homeOf(User ?? '', accounts);
+  const home = homeOf(User ?? '', accounts);
+  const isUnset = (line: string): boolean => (Env ?? []).every((one) => one.split('=')[0] !== line.split('=')[0]);
+  const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
   const context = tarOf(async (tar) => {
     await pipeline(createReadStream(layer), tar.entry({ name: LAYER, size: (await stat(layer)).size }));
-    addDockerfile(tar, `FROM ${id}\nADD ${LAYER} /\n${home === null ? '' : `ENV HOME=${home}\n`}`);
+    addDockerfile(tar, [`FROM ${id}`, `ADD ${LAYER} /`, ...variables.map((line) => `ENV ${line}`), ''].join('\n'));
   });
   return engineBuild(engine.socket, context, {}, signal, () => {});
 }

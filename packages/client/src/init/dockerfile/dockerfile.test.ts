@@ -202,3 +202,16 @@ test('a directory that the program of an image stores uploads in is kept', () =>
   const { stores } = proposed({ ...IMAGE, ...NODE, 'upload.js': "multer({ dest: 'uploads/' })" });
   assert.partialDeepStrictEqual(stores, [{ mount: '/data' }, { mount: '/app/uploads' }]);
 });
+
+test('kept uploads do not silence the doubt about a database whose place is unknown', () => {
+  const source = "require('sqlite3'); open(join(process.cwd(), 'app.db'));\nmulter({ dest: 'uploads/' })";
+  const files = { ...NODE, Dockerfile: 'FROM a\nWORKDIR /app', 'data.js': source };
+  assert.match(doubtsOf(files), /nothing shows where its SQLite file app.db lies/);
+  assert.doesNotMatch(doubtsOf({ ...files, ...IMAGE }), /SQLite/);
+});
+
+test('a command that turns development off is for production', () => {
+  const compose = 'services: { web: { build: ., command: uv run --no-dev serve } }';
+  const { args } = proposed({ Dockerfile: 'FROM a', 'compose.yaml': compose });
+  assert.deepEqual(args, ['uv', 'run', '--no-dev', 'serve']);
+});

@@ -53,8 +53,9 @@ const isForDevelopment = ({ build }: ComposeService): boolean =>
   /(?:^|[./_-])(?:dev|development|local|test)(?:$|[./_-])/i.test(`${build?.dockerfile}/${build?.target ?? ''}`);
 
 const runsForDevelopment = ({ command, environment }: ComposeService): boolean =>
-  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver)(?:$|\s)/.test(command?.join(' ') ?? '') ||
-  [...environment].some(([name, value]) => /(?:^|_)ENV(?:IRONMENT)?$/.test(name) && /^dev/i.test(value ?? ''));
+  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver)(?:$|\s)/.test(
+    command?.filter((word) => !word.startsWith('--no-')).join(' ') ?? '',
+  ) || [...environment].some(([name, value]) => /(?:^|_)ENV(?:IRONMENT)?$/.test(name) && /^dev/i.test(value ?? ''));
 
 export const namesOf = (services: readonly ComposeService[]): string =>
   services.map(({ name, image, build }) => `${name} (${image ?? `built from ${build?.context}`})`).join(', ');

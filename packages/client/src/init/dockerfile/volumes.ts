@@ -10,6 +10,8 @@ import type { Reasoned } from './port.ts';
 /** A volume there keeps nothing that the next build needs. */
 const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 
+const BY_PROGRAM = 'the program';
+
 export interface Volumes {
   readonly stores: readonly Store[];
   readonly scratch: readonly string[];
@@ -34,7 +36,7 @@ export function volumesOf(
     ...usual.flatMap(({ kind, mount }) => {
       const directory = kind === 'files' ? mount : posix.dirname(mount ?? '');
       const hidesSource = kind === 'sqlite' && holdsSource(facts, directory ?? '');
-      return directory === undefined || hidesSource ? [] : { value: at(directory), where: 'the program' };
+      return directory === undefined || hidesSource ? [] : { value: at(directory), where: BY_PROGRAM };
     }),
     ...[...image.environment].flatMap(([name, { value, where }]) => {
       const path = value.replace(/^(?:file:|sqlite\d?:(?:\/\/\/)?)/, '');
@@ -66,13 +68,17 @@ export function volumesOf(
     ({ kind, mount }) =>
       kind === 'sqlite' && mount !== undefined && !kept.some((one) => isWithin(at(mount), one.value)),
   );
+  // A volume that the image, the compose file or the user names may well hold such a database.
+  const unplaced = kept.every(({ where }) => where === BY_PROGRAM)
+    ? usual.filter(({ id, kind, mount }) => kind === 'sqlite' && !mount && databases.every((one) => one.id !== id))
+    : [];
   return {
     value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
     guesses: kept.map(({ value, where }) => ({
       what: `all that it writes to ${value} is kept`,
       because: `${where} names it`,
     })),
-    doubts: [...lost.map(lostDatabase), ...composed.doubts],
+    doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase), ...composed.doubts],
   };
 }
 
@@ -84,6 +90,11 @@ const holdsSource = ({ tracked }: Facts, directory: string): boolean =>
 const lostDatabase = ({ mount }: Store): Doubt => ({
   what: `its SQLite file ${mount} lies among the image's own files, and is lost at each start`,
   remedy: 'Move it to a directory of its own, such as data/. Or use --builder stack, which keeps it where it is.',
+});
+
+const unplacedDatabase = ({ path }: Store): Doubt => ({
+  what: `nothing shows where its SQLite file ${path} lies; outside a kept directory it is lost at each start`,
+  remedy: 'Name its directory by VOLUME, or take its path from DATABASE_PATH. Then run idunn init again.',
 });
 
 function composeVolumes(facts: Facts, { service, composeFile }: Findings): { kept: Stated<string>[]; doubts: Doubt[] } {

@@ -1,5 +1,5 @@
 import { evidence, type Facts, sources } from '../facts.ts';
-import type { BuildStep, Language } from '../model.ts';
+import type { BuildStep, Doubt, Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { scriptOf } from './manifest.ts';
@@ -11,11 +11,18 @@ const PRUNE: BuildStep = {
   timeoutMs: 600_000,
 };
 
+const unbuilt = ({ what, remedy }: Doubt): Doubt => ({
+  what: `the script build of package.json does not run: ${what}`,
+  remedy: `${remedy} Then run idunn init again.`,
+});
+
 /** The script `build` of package.json makes the CSS and JavaScript of a program in Python or Go. */
 export function assetsOf(facts: Facts, language: Language | null): StackBuild & { readonly lastSteps: BuildStep[] } {
   const hasAssets = (language === 'python' || language === 'go') && scriptOf(facts, 'build') !== null;
   if (!hasAssets) return { ...NO_STEPS, lastSteps: [] };
   const built = npmSteps(facts, 'output');
+  // Its assets may be committed, and without a lockfile the installation would fail.
+  if (built.doubts.length > 0) return { ...NO_STEPS, doubts: built.doubts.map(unbuilt), lastSteps: [] };
   const code = sources(facts).filter(({ path }) => /\.(?:py|go)$/.test(path));
   return {
     ...built,

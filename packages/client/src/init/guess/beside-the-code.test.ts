@@ -68,10 +68,14 @@ test('a project in Python gets its assets, a known server, a lasting key, and a 
   const files = {
     ...django('SECRET_KEY = get_random_secret_key()', 'uwsgi'),
     'package.json': '{"scripts":{"build":"rollup -c"},"devDependencies":{"rollup":"4"}}',
+    'package-lock.json': '{}',
     'pyproject.toml': '[project]\nrequires-python = ">=3.13"',
   };
   const proposal = proposedFor(files, {}, { pythonVersion: '3.9.2' });
   assert.match(stepsOf(proposal), /npm run build[^]*collectstatic[^]*rmSync/);
+  const { 'package-lock.json': _, ...unlocked } = files;
+  assert.doesNotMatch(stepsOf(proposedFor(unlocked)), /npm/);
+  assert.match(doubtsOf(proposedFor(unlocked)), /script build of package.json does not run/);
   assert.match(startOf(proposal), /gunicorn/);
   assert.equal(variableOf(proposal, 'SECRET_KEY'), 'generated');
   assert.match(doubtsOf(proposal), /needs Python 3\.13, and python3 is 3\.9\.2/);
@@ -101,4 +105,9 @@ test('a native package is compiled with the headers of the Node that runs it', (
   assert.deepEqual(proposedFor(native, {}, { nodeDirectory: '/n' }).buildVariables, { npm_config_nodedir: '/n' });
   assert.equal(proposedFor(native).steps[0]?.timeoutMs, 1_800_000);
   assert.deepEqual(proposedFor(node(''), {}, { nodeDirectory: '/n' }).buildVariables, {});
+});
+
+test('a further database that is committed stays in the release', () => {
+  const files = { ...node("require('sqlite3'); open('app.db');\nopen('cities.db');"), 'cities.db': '' };
+  assert.deepEqual(storesOf(proposedFor(files)), ['sqlite app.db at app.db']);
 });

@@ -59,7 +59,9 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
     const path = fileName(named?.fallback) ?? fileName(literal?.written) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
     const id = stores.some((one) => one.id === 'data') ? 'database' : 'data';
     stores.unshift({ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }) });
-    const further = mount === null ? [] : literals.filter((one) => one.mount !== mount);
+    // A further database that is committed is data to read, and a store would hide it.
+    const isData = (file: string | null): boolean => facts.tracked.includes(file ?? '');
+    const further = mount === null ? [] : literals.filter((one) => one.mount !== mount && !isData(one.mount));
     guesses.unshift({
       what: further.some((one) => one.mount !== null)
         ? `the SQLite file ${mount} is state, and is kept across deployments`
