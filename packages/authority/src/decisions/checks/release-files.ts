@@ -22,16 +22,17 @@ type Release = Pick<Deployable, 'release'>;
 /**
  * Before a release starts again, its files are compared with its seal. Added files are set aside, and a changed or
  * missing one is refused (I2). A check that could not be made keeps nothing down (I9), and says so. `round` names the
- * start, so that none relies on the check of an earlier one.
+ * start, so that none relies on the check of an earlier one. While the release `isInUse`, added files stay.
  */
 export function* checkFiles(
   e: CommonEvidence,
   subject: Release,
   plan: Plan,
   round: string,
+  isInUse = isSharedByReplicas(e, subject, plan),
 ): Steps<Outcome<CheckedFiles>, Act> {
   const { target } = plan;
-  const checked = yield* compare(e, subject, isSharedByReplicas(e, subject, plan) ? 'leave' : 'move', round);
+  const checked = yield* compare(e, subject, isInUse ? 'leave' : 'move', round);
   if (!checked.ok) {
     const why = checked.refusal;
     if (why.code === 'release-altered') return refused({ ...why, remedy: wayOut(target, why) });
@@ -39,7 +40,7 @@ export function* checkFiles(
   }
   const { setAside, left } = checked.value;
   const remedy = `To set added files aside, run idunn down ${target} and idunn up ${target}.`;
-  const warning = left === undefined ? setAside : `${left}. Nothing is moved while other replicas run. ${remedy}`;
+  const warning = left === undefined ? setAside : `${left}. Nothing is moved while a process uses it. ${remedy}`;
   return ok(warning === null ? {} : { warning, hasAdded: true });
 }
 

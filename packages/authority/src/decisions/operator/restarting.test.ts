@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
-import { evidence, laterBy, TARGET, transaction } from '../../testing/samples.ts';
+import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
+import { answered, evidence, INCUMBENT, laterBy, OLD, TARGET, transaction } from '../../testing/samples.ts';
+import { untakeable } from '../checks/lease-at-hand.ts';
 import { decide } from '../decide.ts';
 import { PLAN_DEADLINE_MS } from '../steps/deadline.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
@@ -20,4 +22,27 @@ test('F2: an operator’s restart waits for the one at work until its deadline, 
   assert.match(late.result?.refusal?.reason ?? '', /^tx-0 /);
   const free = step({ now: laterBy(PLAN_DEADLINE_MS) });
   assert.ok(free.kind === 'persist' && free.state.phase === 'activation-issued', 'a target that is free is no wait');
+});
+
+const capabilities = { ...DEFAULT_CAPABILITIES, checksReleases: true };
+const check = { kind: 'check-release', release: INCUMBENT.release, added: 'leave', round: restart.id } as const;
+
+test('I7: a restart that finds no added file moves none while the process runs', () => {
+  const next = step({ capabilities, answers: answered([check, { setAside: null }]) });
+  assert.partialDeepStrictEqual(next, { kind: 'persist', state: { phase: 'activation-issued' } });
+});
+
+test('added files stay where nothing could prove the end of the process', () => {
+  const answers = answered([check, { setAside: null, left: 'upload was added' }]);
+  assert.partialDeepStrictEqual(step({ capabilities, answers }), { stopsFirst: true });
+  const forking = { ...OLD.plan, launch: { ...OLD.plan.launch, singleProcess: false } };
+  const next = step({ capabilities, answers, plans: { [INCUMBENT.plan]: forking } });
+  assert.ok(next.kind === 'persist' && next.stopsFirst === undefined);
+  assert.match(next.warnings?.join() ?? '', /upload was added.*idunn down app/);
+});
+
+test('I7: a restart that moves files waits for an earlier process that still drains', () => {
+  const e = evidence({ target: { ...TARGET, draining: ['tx-0'] } });
+  assert.equal(untakeable(restart, e, OLD.plan), null);
+  assert.match(untakeable({ ...restart, stopsFirst: true }, e, OLD.plan) ?? '', /still leaving/);
 });

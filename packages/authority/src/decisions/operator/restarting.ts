@@ -7,6 +7,7 @@ import { issue } from '../candidate/candidate.ts';
 import { drainAhead, pauseNote, pauseOf } from '../candidate/pause.ts';
 import { passPermit } from '../checks/permit.ts';
 import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from '../checks/release-files.ts';
+import { endIsProvable } from '../checks/strategy.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -40,9 +41,10 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
     return yield conclude(tx.state, 'rejected', resultAbout(null, added.refusal), { target: { altered } });
   }
   if (tx.stopsFirst) return;
-  const isInUse = !isGone(e, activation) && !isSharedByReplicas(e, replica, plan);
-  if (added.value !== null && isInUse) yield persist(tx.state, { stopsFirst: true });
-  const files = yield* checkFiles(e, replica, plan, tx.id);
+  const [runs, isShared] = [!isGone(e, activation), isSharedByReplicas(e, replica, plan)];
+  const canStopFirst = runs && !isShared && endIsProvable(e, replica);
+  if (added.value !== null && canStopFirst) yield persist(tx.state, { stopsFirst: true });
+  const files = yield* checkFiles(e, replica, plan, tx.id, runs || isShared);
   if (!files.ok) return yield fail(files.refusal);
   yield* recordWarning(tx, files.value);
 }

@@ -112,6 +112,7 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
     move: from === null || epoch === null ? null : { from, to: { epoch, activation: incumbent.document.activation } },
     origin: null,
     echoed: handover.echoed,
+    ...(handover.stopsFirst && { stopsFirst: true }),
   };
 }
 
