@@ -1,4 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { type Answer, answered, boundNeeds, fleetIdIn } from '@idunn/client';
 import { holdLock, type LockAttempt } from '@idunn/kernel';
 import { openContext } from '../context.ts';
@@ -45,7 +44,7 @@ export async function createUsers(
   const site = { ...opened.value, unit: unitOf(environment, id) };
   const file = recordFileOf(environment, id);
   // Two runs of `init` at once would each write the record without the other's users.
-  const lock = await lockUsers();
+  const lock = await lockUsers(environment);
   try {
     const record = await readRecord(file);
     if (!record.ok) return record;
@@ -56,11 +55,10 @@ export async function createUsers(
   }
 }
 
-/** The pause is random, because two attempts at the same moment can both fail. */
-async function lockUsers(): Promise<LockAttempt> {
+async function lockUsers(environment: Environment): Promise<LockAttempt> {
   for (let attempt = 1; ; attempt += 1) {
     const lock = holdLock(USERS_LOCK);
     if (lock.kind !== 'elsewhere' || attempt === LOCK_ATTEMPTS) return lock;
-    await pause(Math.random() * RETRY_MS);
+    await new Promise<void>((resolve) => void environment.after(RETRY_MS, resolve));
   }
 }
