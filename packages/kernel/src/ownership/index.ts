@@ -5,7 +5,7 @@ export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
 export { lives } from './process.ts';
 export { sharedRead } from './shared-read.ts';
-export { SQLITE_HEADER } from './sqlite-header.ts';
+export { hasSqliteHeader, SQLITE_HEADER } from './sqlite-header.ts';
 export { type DatabaseSearch, strayDatabases } from './stray-databases.ts';
 export { entriesOf, removeTree, takeDirectory } from './tree.ts';
 export { PathTrust, quotedPath, type Untrusted } from './trusted-path.ts';

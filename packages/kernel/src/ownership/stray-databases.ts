@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
-import { lstat, open, readdir, readlink, stat } from 'node:fs/promises';
+import { lstat, readdir, readlink, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { SQLITE_HEADER } from './sqlite-header.ts';
+import { hasSqliteHeader } from './sqlite-header.ts';
 
 /** Where to look for a program's databases. All paths are as the program sees them. */
 export interface DatabaseSearch {
@@ -25,7 +25,6 @@ const ENTRIES_LIMIT = 20_000;
 const FOUND_LIMIT = 5;
 /** SQLite writes its header only with the first table. */
 const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
-const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** Files come and go while the program runs, and some are not ours to read. */
 const orNull = <T>(read: Promise<T>): Promise<T | null> => read.catch(() => null);
@@ -105,7 +104,5 @@ async function isDatabase(path: string): Promise<boolean> {
   const stats = await orNull(lstat(path));
   if (stats?.isFile() !== true) return false;
   if (stats.size === 0) return DATABASE_NAME.test(path);
-  await using file = await orNull(open(path, OPEN_AS_IS));
-  const head = file && (await orNull(file.read(Buffer.alloc(SQLITE_HEADER.length))));
-  return head?.buffer.toString('latin1') === SQLITE_HEADER;
+  return hasSqliteHeader(path);
 }

@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
-import { constants, lstatSync, readdirSync } from 'node:fs';
-import { chmod, lstat, mkdir, open, readdir, rename } from 'node:fs/promises';
+import { lstatSync, readdirSync } from 'node:fs';
+import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { hasSqliteHeader } from '@idunn/kernel/ownership';
 import { absentAsNull } from './files.ts';
 import { giveWay } from './give-way.ts';
-
-const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** By path, what the kernel changes with every write to a file: no program can set a ctime back. */
 export type Stamps = ReadonlyMap<string, string>;
@@ -48,9 +46,7 @@ export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...sta
 /** The first of these files that is a SQLite database. A program that starts without it would make an empty one. */
 export async function databaseAmong(root: string, paths: readonly string[]): Promise<string | null> {
   for (const path of paths.filter((one) => /\.(?:db|sqlite3?)$/.test(one))) {
-    await using file = await open(join(root, path), OPEN_AS_IS).catch(() => null);
-    const head = await file?.read(Buffer.alloc(SQLITE_HEADER.length)).catch(() => null);
-    if (head?.buffer.toString('latin1') === SQLITE_HEADER) return path;
+    if (await hasSqliteHeader(join(root, path))) return path;
   }
   return null;
 }
