@@ -1,16 +1,17 @@
-import type { Facts } from '../facts.ts';
-import { readVariables } from '../guess/environment.ts';
 import { placeOfState, storeNamedBy } from '../guess/state.ts';
 import type { Store, Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
 /** The SQLite files whose place the program takes from a variable that neither image nor compose file sets. */
-export function databasesOf(
-  facts: Facts,
-  { found, image, settings, stores: usual }: Known,
-): Reasoned<{ readonly stores: readonly Store[]; readonly variables: readonly Variable[] }> {
-  const read = readVariables(facts).flatMap((variable) => {
+export function databasesOf({
+  found,
+  image,
+  settings,
+  readVariables,
+  stores: usual,
+}: Known): Reasoned<{ readonly stores: readonly Store[]; readonly variables: readonly Variable[] }> {
+  const read = readVariables.flatMap((variable) => {
     const { name, purpose, where } = variable;
     const value = purpose === 'state-path' || purpose === 'state-url' ? placeOfState(variable, usual) : null;
     const isKnown = settings.variables.some((one) => one.name === name);

@@ -1,4 +1,5 @@
 import type { MergedSettings } from '../frameworks/index.ts';
+import type { ReadVariable } from '../guess/environment.ts';
 import type { Store } from '../model.ts';
 import type { Described } from './described.ts';
 import type { Findings } from './find.ts';
@@ -8,6 +9,7 @@ export interface Known {
   readonly found: Findings;
   readonly image: Described;
   readonly settings: MergedSettings;
+  readonly readVariables: readonly ReadVariable[];
   /** The stores that the program would get without an image. */
   readonly stores: readonly Store[];
 }

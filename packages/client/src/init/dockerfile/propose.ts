@@ -79,12 +79,19 @@ function proposeImage(
   const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
   const image = describe(read, dockerfile.path, args);
   const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, builder: 'dockerfile' });
-  const usual = { stores: storesOf(facts, settings, readVariables(facts), target).stores, scratch: [] };
-  const known = { found, image, settings, stores: withWrittenDirectories(facts, usual, true).stores };
-  const databases = databasesOf(facts, known);
+  const asked = readVariables(facts);
+  const usual = { stores: storesOf(facts, settings, asked, target).stores, scratch: [] };
+  const known = {
+    found,
+    image,
+    settings,
+    readVariables: asked,
+    stores: withWrittenDirectories(facts, usual, true).stores,
+  };
+  const databases = databasesOf(known);
   const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
   const volumes = volumesOf(facts, wishes, known, databases.value.stores);
-  const variables = variablesOf(facts, known, databases.value.variables);
+  const variables = variablesOf(known, databases.value.variables);
   const { stores, scratch } = volumes.value;
   const registries = [...new Set(originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image.registry : [])))];
   const words = wishes.start.length > 0 ? wishes.start : (service?.command ?? []);

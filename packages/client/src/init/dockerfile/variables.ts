@@ -1,13 +1,11 @@
-import type { Facts } from '../facts.ts';
-import { purposeOf, readVariables } from '../guess/environment.ts';
+import { purposeOf } from '../guess/environment.ts';
 import type { Doubt, Proposal, Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
 /** What the program is told beside the image's own variables, and what it reads that nothing sets. */
 export function variablesOf(
-  facts: Facts,
-  { found, image, settings }: Known,
+  { found, image, settings, readVariables }: Known,
   databases: readonly Variable[],
 ): Reasoned<Pick<Proposal, 'variables' | 'open'>> {
   const { service, others } = found;
@@ -46,7 +44,7 @@ export function variablesOf(
   for (const name of settings.generatedSecrets.filter((one) => !isSet(one))) {
     variables.push({ name, value: '', why: 'its framework needs a secret key', isSecret: true, isGenerated: true });
   }
-  for (const { name, where: read, purpose, fallback } of readVariables(facts)) {
+  for (const { name, where: read, purpose, fallback } of readVariables) {
     if (isSet(name) || service?.environment.has(name) === true || fallback !== null) continue;
     if (purpose !== 'known' && name !== 'PORT') leave(name, read, purpose === 'secret');
   }
