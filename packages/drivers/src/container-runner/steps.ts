@@ -39,13 +39,13 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     const engine = new ContainerEngine(await this.#options.socket());
     await this.removeLeftovers();
     if (grant.kind === 'container') return this.#startProgram({ ...site, grant }, engine);
-    const { stages, uid } = this.#options;
+    const { stages, uid, timers } = this.#options;
     const { requestId } = site.request;
     this.#running.add(requestId);
     const labels = { [LABELS.stages]: stages, [LABELS.run]: requestId };
     return startBuild(
       { ...site, grant },
-      { engine, stages, uid, labels, ended: () => this.#running.delete(requestId) },
+      { engine, stages, uid, timers, labels, ended: () => this.#running.delete(requestId) },
     );
   }
 

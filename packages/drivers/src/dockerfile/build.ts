@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { DockerfileGrant } from '@idunn/release';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
@@ -15,6 +15,7 @@ export interface BuildSurroundings {
   readonly engine: ContainerEngine;
   readonly stages: string;
   readonly uid: number;
+  readonly timers: Timers;
   /** By which the next daemon finds the containers of the build. */
   readonly labels: Readonly<Record<string, string>>;
   /** Told once, when the build has no container any more. */
@@ -23,9 +24,12 @@ export interface BuildSurroundings {
 
 type Site = StepSite<DockerfileGrant>;
 
+/** How long Podman gets to fail a build whose command was killed. */
+const WIND_DOWN_MS = 10_000;
+
 /** Builds a Dockerfile as a step whose output is the image's archive. */
 export async function startBuild(site: Site, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
-  const { engine, stages, uid, labels, ended } = surroundings;
+  const { engine, stages, uid, timers, labels, ended } = surroundings;
   const { request, grant, paths } = site;
   const { network, limits } = grant;
   const name = `idunn-${request.requestId}`;
@@ -59,12 +63,23 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
   const [over, stdout] = [new AbortController(), new PassThrough()];
   const write = (text: string): void => void stdout.write(text);
   const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, options.value, write);
+  // If the connection closes while a command writes, Podman can block and keep the build's containers for ever. So
+  // the command ends first, with the anchor, and Podman fails the build by itself.
+  const windDown = async (): Promise<void> => {
+    const cancel = timers.after(WIND_DOWN_MS, () => over.abort());
+    await engine.remove(name);
+    await done.finally(cancel);
+  };
+  let windingDown: Promise<void> | null = null;
   return ok({
     child: { stdout, stderr: null },
     exit: done.then((outcome) => ({ code: outcome.ok ? 0 : 1, by: null, error: null })),
-    kill: () => over.abort(),
+    kill() {
+      if (isPodman) windingDown ??= windDown();
+      else over.abort();
+    },
     async cleared() {
-      const outcome = await done;
+      const [outcome] = await Promise.all([done, windingDown]);
       stdout.end();
       const removed = await remove();
       const failure = outcome.ok ? null : noteOf(outcome.refusal.reason, grant, egress?.refused() ?? null);
