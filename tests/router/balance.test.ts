@@ -81,3 +81,32 @@ test('a shunned member gets requests only while no other takes any', async (t) =
     assert.deepEqual(await statuses(port, 'GET'), expected);
   }
 });
+
+test('a sticky route keeps each client with one member, and a member that goes moves only its own', async () => {
+  const backends = await Promise.all(['a', 'b', 'c'].map((name) => router.backend(name)));
+  const members = backends.map(({ member }) => member);
+  for (const [sticky, headersOf] of [
+    [
+      'cookie:sid',
+      (client: number, round: number) => ({ cookie: `sid=${client}`, 'x-forwarded-for': `192.0.2.${round}` }),
+    ],
+    ['client', (client: number) => ({ 'x-forwarded-for': `192.0.2.${client}` })],
+  ] as const) {
+    const contract = await contractOf({ name: `route-${++routes}`, sticky });
+    await router.serve(contract, members);
+    const places = (round: number): Promise<string[]> =>
+      Promise.all(
+        Array.from({ length: 31 }, async (_, client) => {
+          return (await ask(contract.listen.port, { headers: headersOf(client, round) })).body;
+        }),
+      );
+    const first = await places(1);
+    assert.deepEqual(new Set(first), new Set(['a', 'b', 'c']));
+    assert.deepEqual(await places(2), first);
+    if (sticky === 'client') await backends[2]?.close();
+    else await router.serve(contract, members.slice(0, 2).toReversed());
+    for (const [client, place] of (await places(3)).entries()) {
+      assert.match(place, first[client] === 'c' ? /^[ab]$/ : new RegExp(`^${first[client]}$`));
+    }
+  }
+});

@@ -158,6 +158,44 @@ test('I1: a share of reads gives the candidate no write and no upgrade, and take
   assert.equal((await ask(port, { method: 'POST', body: 'x' })).status, 502);
 });
 
+test('a WebSocket counts against a side that is the first to end it, and with an error', async (t) => {
+  const { name, port, next, share, tally } = await pair(t);
+  const closeFrame = (code: number): Buffer => Buffer.from([0x88, 2, code >> 8, code & 0xff]);
+  const maskedClose = Buffer.from([0x88, 0x82, 0, 0, 0, 0, 0x03, 0xf3]);
+  type Ending = (service: Socket, client: Socket) => unknown;
+  const endings: readonly (readonly [string, Ending])[] = [
+    ['serverErrors', (service) => service.end(closeFrame(1011))],
+    ['serverErrors', (service) => service.end(closeFrame(4500))],
+    ['clientErrors', (service) => service.end(closeFrame(1008))],
+    ['clientErrors', (service) => service.end(closeFrame(4401))],
+    ['failed', (service) => service.end()],
+    ['failed', (service) => service.resetAndDestroy()],
+    ['good', (service) => service.end(closeFrame(1000))],
+    ['good', (service) => service.end(Buffer.from([0x88, 0]))],
+    [
+      'good',
+      (service, client) => service.once('data', () => service.end(closeFrame(1011))) && client.write(maskedClose),
+    ],
+    ['good', (service, client) => service.once('end', () => service.end()) && client.end()],
+    ['good', (service, client) => service.once('end', () => service.end()) && client.resetAndDestroy()],
+  ];
+  for (const [index, [counted, end]] of endings.entries()) {
+    await share({ window: `window-${index}` });
+    const [{ socket: client }, upgraded] = [await wire(port), once(next.server, 'upgrade')];
+    client.write('GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
+    const service = (await upgraded)[1] as Socket;
+    service.on('error', () => undefined).resume();
+    service.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
+    await once(client, 'data');
+    end(service, client);
+    await eventually(
+      'the router has seen that',
+      async () => mustSee(await driver.open(name, next.member.incarnation)) === 0,
+    );
+    assert.partialDeepStrictEqual(await tally(), { candidate: { begun: 1, [counted]: 1 } }, `ending ${index}`);
+  }
+});
+
 test('a rejection by a candidate that may write spares the client, and counts against it', async (t) => {
   const { port, share, tally } = await pair(t, (_, response) => rejectBeforeEffect(response));
   await share();

@@ -107,6 +107,9 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   for (const [field, value] of Object.entries(forRequests)) {
     if (streams && value !== undefined) faults.push(not(field, 'it is for http; a stream has no requests', 'protocol'));
   }
+  if (streams && typeof route.sticky === 'string') {
+    faults.push(not('sticky', 'a stream has no cookies; sticky = true goes by the address', 'protocol'));
+  }
   if (!streams && route.redirect !== undefined && route.tls === undefined) {
     faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));
   }

@@ -199,6 +199,8 @@ const endpoint = z.strictObject({
 const listen = z.strictObject({ host: z.string().min(1).max(255).default('127.0.0.1'), port });
 const keyPair = { certificate: absolutePath, key: absolutePath };
 
+const STICKY = 'true, false or "cookie:NAME"';
+
 const route = z.strictObject({
   driver: z.enum(['router', 'haproxy', 'nginx', 'nginx-stream']).default('router'),
   name: id.optional(),
@@ -209,6 +211,7 @@ const route = z.strictObject({
   /** By which it is told apart from others of its names. */
   prefixes: z.array(pathPrefix).min(1).max(64).optional(),
   strip_prefix: z.boolean().optional(),
+  sticky: z.union([z.boolean(), z.string().regex(/^cookie:[\w!#$%&'*+.^`|~-]{1,128}$/, STICKY)], STICKY).optional(),
   tls: z
     .strictObject({
       acme: z.boolean().optional(),

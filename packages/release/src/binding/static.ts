@@ -44,6 +44,7 @@ export function checkStaticBinding(document: Document, binding: Sections<Binding
     ...OF_WORKLOAD.filter(written).map((field) => ['workload', field]),
   ].map((path) => not(path, 'a static release has no process that it could apply to; take it out'));
   if (route?.protocol === 'tcp') faults.push(not(['route', 'protocol'], 'a static release is served over http'));
+  if (route?.sticky) faults.push(not(['route', 'sticky'], 'a static release has no replicas; take it out'));
   if (/^\.|\//.test(workload.carry?.destination ?? '')) {
     faults.push(
       not(['workload', 'carry', 'destination'], 'it is a single name without a dot in front, such as "config.json"'),

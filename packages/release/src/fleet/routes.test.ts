@@ -116,6 +116,12 @@ test('path prefixes reach the plan only where they are given, and each has one s
     assert.match(faults(`prefixes = ["${prefix}"]`), /a path such as "\/api"/, prefix);
   }
   assert.match(faults('strip_prefix = true'), /no route\.prefixes to strip/);
+  assert.deepEqual(routeOf('sticky = false'), plain);
+  assert.deepEqual(
+    [routeOf('sticky = true')?.sticky, routeOf('sticky = "cookie:sid"')?.sticky],
+    ['client', 'cookie:sid'],
+  );
+  for (const value of ['"cookie"', '1']) assert.match(faults(`sticky = ${value}`), /true, false or "cookie:NAME"/);
   assert.match(faults('protocol = "tcp"\nprefixes = ["/api"]'), /a stream has no requests/);
 });
 

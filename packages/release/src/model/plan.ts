@@ -441,6 +441,8 @@ export interface RouteContract {
   readonly prefixes?: readonly string[];
   /** The service gets the path without its prefix, and the prefix in `X-Forwarded-Prefix`. */
   readonly stripPrefix?: true;
+  /** What keeps a client with one replica: `client`, its address, or `cookie:NAME`. Left out: nothing. */
+  readonly sticky?: string;
   /** The router speaks TLS with the clients; `null`: it does not. */
   readonly tls: RouteTls | null;
   /** Where plain HTTP requests are answered with the same address under https; `null`: nowhere. */

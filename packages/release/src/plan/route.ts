@@ -22,6 +22,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     names: route.names,
     ...(route.prefixes === undefined ? {} : { prefixes: route.prefixes }),
     ...(route.strip_prefix === true ? { stripPrefix: true } : {}),
+    ...(route.sticky ? { sticky: route.sticky === true ? 'client' : route.sticky } : {}),
     tls: route.tls === undefined ? null : compileTls(route.tls),
     redirect: route.redirect ?? null,
     proxyProtocol: route.proxy_protocol,

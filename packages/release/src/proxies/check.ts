@@ -29,6 +29,10 @@ export function checkProxy(
     'route.protocol':
       (route.driver === 'nginx' && route.protocol === 'tcp' && 'it carries http; "nginx-stream" carries tcp') ||
       (route.driver === 'nginx-stream' && route.protocol === 'http' && 'it carries tcp; "nginx" carries http'),
+    'route.sticky':
+      route.driver !== 'router' &&
+      Boolean(route.sticky) &&
+      'only the built-in router has replicas; take it out, or use route.driver = "router"',
     ...rulesOf(route)?.unmet(route, said),
   };
   return Object.entries(unmet).flatMap(([field, why]) => {

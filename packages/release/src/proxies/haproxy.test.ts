@@ -14,6 +14,7 @@ test('what HAProxy cannot honour is refused by its name', () => {
     'route.configuration': `${LISTEN}configuration = "/a.cfg"`,
     'route.listen.host': 'listen = { host = "a ssl", port = 8080 }',
     'route.tls.acme': `${LISTEN}names = ["a.example.org"]\ntls = { acme = true }`,
+    'route.sticky': `${LISTEN}sticky = true`,
     'route.hold_bytes': `${LISTEN}hold_bytes = 100`,
     'route.limits.body_bytes': `${LISTEN}limits = { body_bytes = 100 }`,
     'route.proxy_protocol': `${LISTEN}protocol = "tcp"\nproxy_protocol = true\n[region]`,

@@ -40,6 +40,7 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
     .exactOptional(),
   prefixes: z.array(name.regex(PREFIX)).min(1).max(LIMITS.prefixesPerRoute).exactOptional(),
   stripPrefix: z.literal(true).exactOptional(),
+  sticky: name.regex(/^(?:client|cookie:[^\s;=]+)$/).exactOptional(),
   serviceProtocol: z.literal('h2c').exactOptional(),
   limits: z
     .strictObject({

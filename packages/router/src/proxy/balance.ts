@@ -1,3 +1,4 @@
+import { hashOf } from './client-key.ts';
 import type { Member } from './member.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -11,6 +12,20 @@ export function leastBusy(members: readonly Member[], turn: number, avoided: Ups
     const member = members[(turn + step) % members.length];
     if (member?.absence !== null) continue;
     if (best === null || best === avoided || (member !== avoided && member.open < best.open)) best = member;
+  }
+  return best;
+}
+
+/**
+ * The member that a client sticks to, by rendezvous hashing: it needs no table, and a member that leaves moves only its
+ * own clients. An incarnation outlasts the restarts of its replica, so those clients come back.
+ */
+export function stickyMember(members: readonly Member[], client: string): Member | null {
+  let best: Member | null = null;
+  let highest = -1;
+  for (const member of members) {
+    const score = hashOf(`${client} ${member.identity.incarnation}`);
+    if (score > highest) [best, highest] = [member, score];
   }
   return best;
 }

@@ -2,6 +2,12 @@ import type { TrustsPeer } from './trusted-proxies.ts';
 
 const FORWARDED_FOR = '\nX-Forwarded-For: ';
 
+/** What stands for the client of a request. `by` is `client` or `cookie:NAME`; without that cookie, its address. */
+export function clientKey(by: string, lines: string, trusts: TrustsPeer): string {
+  const cookie = by.startsWith('cookie:') ? cookieOf(lines, by.slice('cookie:'.length)) : null;
+  return cookie ?? clientAddress(lines, trusts);
+}
+
 /**
  * The client of a request, from the line that the router wrote for the service: the last address that is no trusted
  * proxy. What stands before that one is the client's own word.

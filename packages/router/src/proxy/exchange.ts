@@ -129,11 +129,13 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#placement?.answered(head.status);
     const client = this.#client.upgrade?.(head);
     if (client === undefined) throw new Error('a client that cannot upgrade has offered to');
+    const speaks = head.upgrade?.toLowerCase() === 'websocket' ? 'websocket' : 'anything';
+    if (speaks === 'websocket') this.#placement?.watchWebSocket(client, backend);
     this.#tunnel = new Tunnel({
       client: client.socket,
       backend: backend.socket,
       early: { fromClient: client.early, fromBackend: backend.early },
-      speaks: head.upgrade?.toLowerCase() === 'websocket' ? 'websocket' : 'anything',
+      speaks,
       idleMs: this.#route.idleMs,
       ended: () => this.#close(),
       faulted: (error) => this.#route.faulted(error),
@@ -247,7 +249,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   #forward(fresh: boolean): void {
-    const member = this.#placement?.candidate ?? this.#route.pick(this.#client.passes ?? 0, this.#avoided);
+    const from = this.#nonce === null ? this.#head : null;
+    const member = this.#placement?.candidate ?? this.#route.pick(this.#client.passes ?? 0, from, this.#avoided);
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);

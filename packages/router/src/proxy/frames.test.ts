@@ -41,6 +41,15 @@ test('frames end where they end, however the bytes are cut', () => {
   );
 });
 
+test('a close code is read however the bytes are cut', () => {
+  const frames = new Frames();
+  const codes = [0x81, 1, 0x88, 0x88, 3, 3, 0xf3, 0x21].map((byte) => {
+    frames.walk(Buffer.from([byte]), 0);
+    return frames.closeCode;
+  });
+  assert.deepEqual(codes, [null, null, null, null, null, null, 1011, 1011]);
+});
+
 test('a close frame is seen when it begins', () => {
   const frames = new Frames();
   frames.walk(Buffer.from([0x88, 2, 3]), 0);

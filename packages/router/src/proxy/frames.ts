@@ -1,16 +1,20 @@
 /** The longest frame header: two bytes, eight of length, four of mask. */
 const HEADER_BYTES = 14;
 const OPCODE_CLOSE = 0x8;
+/** Stands for a close frame that has no code (RFC 6455, 7.1.5). */
+const NO_CODE = 1005;
 
 /**
  * Where the frames of one direction of a WebSocket begin and end (RFC 6455, 5.2), so that a frame can be put between
- * two of them. Keeps a header at most, never a payload.
+ * two of them. Keeps a header and a close code at most.
  */
 export class Frames {
   readonly #header = Buffer.alloc(HEADER_BYTES);
   #have = 0;
   #payload = 0;
   #closing = false;
+  #code = 0;
+  #codeBytes = 0;
 
   /** Between two frames. */
   get between(): boolean {
@@ -22,12 +26,19 @@ export class Frames {
     return this.#closing;
   }
 
+  /** The code of a server's close frame, which is not masked; `null` until it has come. */
+  get closeCode(): number | null {
+    if (this.#codeBytes === 2) return this.#code;
+    return this.#closing && this.between ? NO_CODE : null;
+  }
+
   /** Goes on from `at` to the end of the frame there, or of the chunk; answers where that is. */
   walk(chunk: Buffer, at: number): number {
     let place = at;
     while (place < chunk.length) {
       if (this.#payload > 0) {
         const step = Math.min(this.#payload, chunk.length - place);
+        if (this.#closing) this.#readCode(chunk.subarray(place, place + step));
         this.#payload -= step;
         place += step;
       } else {
@@ -40,6 +51,13 @@ export class Frames {
       if (this.#payload === 0) return place;
     }
     return place;
+  }
+
+  #readCode(payload: Buffer): void {
+    for (const byte of payload.subarray(0, 2 - this.#codeBytes)) {
+      this.#code = this.#code * 256 + byte;
+      this.#codeBytes++;
+    }
   }
 }
 

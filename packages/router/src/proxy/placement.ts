@@ -1,7 +1,8 @@
 import { callOutcome } from '../http/grpc.ts';
-import type { BackendFailure } from './sides.ts';
+import type { BackendFailure, Detached } from './sides.ts';
 import type { Counted, CountedAs, ShareSide } from './tally.ts';
 import type { Upstream } from './upstream.ts';
+import { watchWebSocketEnd } from './websocket-end.ts';
 
 /** What a placement needs of its route's members. */
 interface IncumbentSide {
@@ -88,6 +89,12 @@ export class Placement {
   /** A gRPC call fails with status 200, and says so in these fields. */
   callEnded(lines: string): void {
     this.#counted?.revise(callOutcome(lines));
+  }
+
+  /** A WebSocket fails after its status 101. */
+  watchWebSocket(client: Detached, backend: Detached): void {
+    const counted = this.#counted;
+    if (counted !== null) watchWebSocketEnd(client, backend, (ending) => counted.revise(ending));
   }
 
   /** The router ends it in the service's place, before the head of the answer or after. */

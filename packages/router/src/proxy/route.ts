@@ -13,8 +13,9 @@ import {
   type StagedMember,
 } from '../model/snapshot.ts';
 import { BackendAddress } from './backend-address.ts';
-import { leastBusy, preferred } from './balance.ts';
+import { leastBusy, preferred, stickyMember } from './balance.ts';
 import { Budget } from './budget.ts';
+import { bareAddress, clientKey } from './client-key.ts';
 import { AFFORDABLE_REQUESTS } from './descriptors.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
@@ -349,11 +350,26 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#endHold = null;
   }
 
-  pick(passes: number, avoided: Upstream | null = null): Upstream | RefusalCode {
+  pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
     if (this.#home !== 'here') return onwardTo(this.#home, passes);
     const members = preferred(this.#members, this.#shunned);
-    if (members.length > 1) this.#turn = (this.#turn + 1) % members.length;
+    if (members.length > 1) {
+      const by = this.contract?.sticky;
+      const own = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
+      if (own !== null) return own;
+      this.#turn = (this.#turn + 1) % members.length;
+    }
     return leastBusy(members, this.#turn, avoided) ?? 'route-without-member';
+  }
+
+  #stuckTo(
+    members: readonly Member[],
+    by: string,
+    from: RequestHead | string,
+    avoided: Upstream | null,
+  ): Member | null {
+    const able = members.filter((member) => member !== avoided && this.#hasRoom(member));
+    return stickyMember(able, typeof from === 'string' ? bareAddress(from) : clientKey(by, from.lines, this.trusts));
   }
 
   hasOther(member: Upstream): boolean {

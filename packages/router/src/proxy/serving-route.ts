@@ -36,8 +36,11 @@ export interface ServingRoute {
   readonly holdRequests: number;
   readonly idleMs: number;
   readonly limits: RouteLimits;
-  /** Where the next request goes that was passed on so often, or why nowhere. */
-  pick(passes: number, avoided?: Upstream | null): Upstream | RefusalCode;
+  /**
+   * Where the next request goes that was passed on so often, or why nowhere. `from` tells a sticky route the client: a
+   * request's head, a stream's address, or `null` for Idunn's own observation, which has to reach each member in turn.
+   */
+  pick(passes: number, from: RequestHead | string | null, avoided?: Upstream | null): Upstream | RefusalCode;
   /** One of several members, other than this one, takes requests. */
   hasOther(member: Upstream): boolean;
   has(member: Upstream): boolean;

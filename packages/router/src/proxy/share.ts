@@ -2,7 +2,7 @@ import type { ShareOrder, Tally } from '@idunn/authority';
 import type { RequestHead } from '../http/request-head.ts';
 import type { Snapshot, StagedMember } from '../model/snapshot.ts';
 import { BackendAddress } from './backend-address.ts';
-import { bareAddress, clientAddress, cookieOf, hashOf } from './client-key.ts';
+import { bareAddress, clientKey, hashOf } from './client-key.ts';
 import type { LeavingMembers } from './leaving-members.ts';
 import { Member, type MemberRoute, sameMember } from './member.ts';
 import { Placement, type Sharer } from './placement.ts';
@@ -111,8 +111,7 @@ export class RouteShare implements Sharer {
     const { method, upgrade, lines } = head;
     const { by, readsOnly } = this.#standing.order;
     if (readsOnly && ((method !== 'GET' && method !== 'HEAD') || upgrade !== null)) return null;
-    const cookie = by.startsWith('cookie:') ? cookieOf(lines, by.slice('cookie:'.length)) : null;
-    return this.#place(this.#standing.order, () => cookie ?? clientAddress(lines, this.#route.trusts));
+    return this.#place(this.#standing.order, () => clientKey(by, lines, this.#route.trusts));
   }
 
   stream(address: string): Placement | null {

@@ -34,6 +34,8 @@ export class Stream implements Open {
   #tunnel: Tunnel | null = null;
   readonly #waiter: Waiter;
   readonly #placement: Placement | null;
+  /** The client's address; `null` where it may be Idunn's own observation. */
+  readonly #from: string | null;
   #over = false;
   index = 0;
   readonly sentAtMs = null;
@@ -47,7 +49,8 @@ export class Stream implements Open {
       client: passed?.client ?? { address: remoteAddress ?? '0.0.0.0', port: remotePort ?? 0 },
       local: passed?.local ?? { address: localAddress ?? '0.0.0.0', port: localPort ?? 0 },
     };
-    this.#placement = mayBeOwn ? null : route.share.stream(this.#ends.client.address);
+    this.#from = mayBeOwn ? null : this.#ends.client.address;
+    this.#placement = this.#from === null ? null : route.share.stream(this.#from);
     this.#waiter = new Waiter(route, this.#guard, this.#placement);
     this.#passes = passed?.passes ?? 0;
     this.#proxyProtocol = proxyProtocol;
@@ -94,7 +97,7 @@ export class Stream implements Open {
 
   /** Connects to the member whose turn it is. */
   #forward(): void {
-    const member = this.#placement?.candidate ?? this.#route.pick(this.#passes);
+    const member = this.#placement?.candidate ?? this.#route.pick(this.#passes, this.#from);
     if (typeof member === 'string') return this.#refuse(member);
     const unreachable = this.#guard(({ code }: NodeJS.ErrnoException) => this.#unreachable(member, code));
     const join = (): void => {

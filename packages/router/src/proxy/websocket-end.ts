@@ -1,0 +1,44 @@
+import { Frames } from './frames.ts';
+import type { Detached } from './sides.ts';
+import type { CountedAs } from './tally.ts';
+
+/** Normal closure, going away, and what stands for a frame without a code (RFC 6455, 7.4.1). */
+const NORMAL: ReadonlySet<number> = new Set([1000, 1001, 1005]);
+/** Protocol error, unsupported data, invalid data, policy violation, message too big. */
+const BLAMES_CLIENT: ReadonlySet<number> = new Set([1002, 1003, 1007, 1008, 1009]);
+
+/** Codes from 3000 are those of libraries and applications, which mostly follow HTTP: 4401, 4500. */
+function outcomeOf(code: number): CountedAs {
+  if (NORMAL.has(code)) return 'good';
+  const isOfClient = BLAMES_CLIENT.has(code) || (code >= 3000 && !(code >= 4500 && code < 4600));
+  return isOfClient ? 'clientErrors' : 'serverErrors';
+}
+
+/**
+ * Tells once how a WebSocket ends, if the service is the first to end it: by its close code, or as `failed` without a
+ * close frame. A service echoes the code of a client that closes first, so that says nothing of it. Nor does a cut by
+ * the router, which emits neither `end` nor `error`. It only listens: call it just before the tunnel is made.
+ */
+export function watchWebSocketEnd(client: Detached, backend: Detached, tell: (ending: CountedAs) => void): void {
+  const [fromClient, fromBackend] = [new Frames(), new Frames()];
+  let isOver = false;
+  const end = (ending: CountedAs): void => {
+    const hasClientLeft = fromClient.closing || client.socket.readableEnded || client.socket.destroyed;
+    if (!isOver && !hasClientLeft) tell(ending);
+    isOver = true;
+  };
+  const readClient = (chunk: Buffer): void => walk(fromClient, chunk);
+  const readBackend = (chunk: Buffer): void => {
+    walk(fromBackend, chunk);
+    if (fromBackend.closeCode !== null) end(outcomeOf(fromBackend.closeCode));
+  };
+  const broke = (): void => end('failed');
+  readClient(client.early);
+  readBackend(backend.early);
+  client.socket.on('data', readClient);
+  backend.socket.on('data', readBackend).on('end', broke).on('error', broke);
+}
+
+function walk(frames: Frames, chunk: Buffer): void {
+  for (let at = 0; at < chunk.length; ) at = frames.walk(chunk, at);
+}
