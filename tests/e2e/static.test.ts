@@ -22,7 +22,11 @@ test('a static release is deployed, rolled back, taken down and removed', async 
   assert.ok(root !== undefined && link !== undefined && config !== undefined);
   const port = Number(new URL(fleet.url).port);
   await mkdir(join(fleet.repository, 'public'));
-  const first = await fleet.commit({ 'deployment/idunn/recipe.toml': RECIPE, 'public/index.html': 'one' });
+  const first = await fleet.commit({
+    'deployment/idunn/recipe.toml': RECIPE,
+    'public/index.html': 'one',
+    'public/.env': '',
+  });
   await writeFile(config, 'north');
   await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
   const fleetFile = join(fleet.directory, 'fleet.toml');
@@ -50,7 +54,9 @@ carry = { source = "${config}", destination = "config.json" }
   const directories = async () => (await readdir(root)).filter((name) => name.startsWith('tx-'));
 
   await t.test('up serves it, and only a changed site file makes a second release of one commit', async () => {
-    assert.match(await said(0, 'up'), /sealing[^]*flipping[^]*admitted: site at \w+ is served from tx-/);
+    const deployed = await said(0, 'up');
+    assert.match(deployed, /sealing[^]*flipping[^]*admitted: site at \w+ is served from tx-/);
+    assert.match(deployed, /warning: Not served, because the name begins with a dot: \.env\./);
     assert.deepEqual(await served(), ['one', 'north']);
     assert.match(await said(0, 'up'), /unchanged: /);
     assert.match(await said(3, 'rollback'), /nothing-to-roll-back/);

@@ -124,17 +124,23 @@ test('what Idunn did not make is never replaced, withdrawn or pruned', async (t)
   assert.deepEqual(readdirSync(releaseRoot).toSorted(), ['by hand', 'theirs']);
 });
 
-test('pruning keeps the linked release, and those whose assets are still found (F4)', async (t) => {
+test('pruning keeps the linked release, and of others only the assets that are still found (F4)', async (t) => {
   const { plan, time, deploy, daemon } = await siteRig(t, null);
   const left = async (keep: string[]): Promise<string[]> => {
     value(await daemon().driver.prune(plan, keep));
     return readdirSync(plan.site.releaseRoot).toSorted();
   };
-  await deploy({ 'app.0a1b2c3d.js': '1' });
+  await deploy({ 'js/app.0a1b2c3d.js': '1', 'js/plain.js': '1', 'search/index.bin': '1', 'index.html': '1' });
   await deploy({ 'index.html': '2' });
   await deploy({ 'index.html': '3' });
   await deploy({ 'index.html': '4' });
   assert.deepEqual(await left(['tx-3']), ['tx-1', 'tx-3', 'tx-4']);
+  assert.deepEqual(readdirSync(join(plan.site.releaseRoot, 'tx-1'), { recursive: true }).toSorted(), [
+    '.idunn-release.json',
+    'site',
+    'site/js',
+    'site/js/app.0a1b2c3d.js',
+  ]);
   time.aheadMs = plan.site.keepAssetsMs;
   assert.deepEqual(await left([]), ['tx-4']);
   value(await daemon().driver.withdraw(plan.target, plan));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { contractOf } from '@idunn/router/testing';
 import { value } from './lib/rig.ts';
-import { ask, siteRig } from './lib/sites.ts';
+import { ask, NEVER, siteRig } from './lib/sites.ts';
 
 const { directory, plan, deploy, daemon, get } = await siteRig({ after }, await contractOf());
 const said = async (path: string, headers?: Record<string, string>): Promise<string> => {
@@ -110,13 +110,75 @@ test('only sealed files are served, and no dotfile', async () => {
 test('the fallback answers navigations, and never a missing asset', async () => {
   await deploy({ 'app.html': 'app' }, { artifact: 'renamed', fallback: 'app.html' });
   const browser = { accept: 'text/html,*/*;q=0.8', 'sec-fetch-mode': 'navigate' };
-  for (const path of ['/', '/users/7', '/sites/example.com']) assert.equal(await said(path, browser), '200 app', path);
+  for (const path of ['/', '/users/7', '/a@example.in', '/packages/chart.js', '/team%2Ftools', '/files/.bashrc']) {
+    assert.equal(await said(path, browser), '200 app', path);
+    assert.equal(await said(path, { accept: browser.accept }), '200 app', `${path} without HTTPS`);
+  }
+  assert.equal((await get('/.well-known/change-password', browser)).status, 404);
   assert.equal(await said('/users/7'), '200 app');
   for (const path of ['/assets/gone.js', '/logo.png', '/robots.txt', '/a.js.map', '/.well-known/x', '/.env']) {
-    assert.equal((await get(path, browser)).status, 404, path);
+    assert.equal((await get(path)).status, 404, path);
+    assert.equal((await get(path, { accept: '*/*', 'sec-fetch-mode': 'no-cors' })).status, 404, path);
   }
   assert.equal((await get('/api/users', { accept: '*/*', 'sec-fetch-mode': 'cors' })).status, 404);
   assert.equal((await get('/avatar', { accept: 'image/webp,*/*;q=0.8' })).status, 404);
+});
+
+test('only a name that carries the hash of its content is cached for ever', async () => {
+  const isForEver = async (path: string) => /immutable/.test((await get(`/${path}`)).headers['cache-control'] ?? '');
+  // Vite, webpack, Expo and Hugo give these names to the content "picture".
+  const hashed = [
+    'assets/a-CN-5xXhD.png',
+    'ff46bae2a6993257290f.png',
+    'a.5456fc54c74a297ce994998c2873b370.ttf',
+    'a.2cea274d0bedc39ec4ab6ba9e59ec889e3ed6fb56a1cf088a64d9b383378dc97.svg',
+  ];
+  const byHand = ['assets/case-iPhone15.png', 'assets/user-BxK3a_9z.png', 'avatar-3f2a1b9c.jpg'];
+  const files = Object.fromEntries([...hashed, ...byHand].map((path) => [path, 'picture']));
+  const script = 'assets/app-BxK3a_9z.js';
+  for (const [content, expected] of [
+    ['first', [...hashed, script]],
+    ['second', hashed],
+    ['second', hashed],
+  ] as const) {
+    await deploy({ ...files, [script]: content }, { keepAssetsMs: 1 });
+    for (const path of [...hashed, ...byHand, script]) {
+      assert.equal(await isForEver(path), expected.includes(path), `${path} beside the ${content} script`);
+    }
+  }
+});
+
+test('well-known files have their types, and the recipe sets types and headers', async () => {
+  const headers = [
+    { path: '/*', values: { 'X-Frame-Options': 'DENY', Vary: 'Origin', 'Cache-Control': 'max-age=60' } },
+    { path: '/feeds/*.xml', values: { 'content-type': 'application/atom+xml', 'x-frame-options': 'SAMEORIGIN' } },
+  ];
+  const apple = '.well-known/apple-app-site-association';
+  await deploy(
+    { [apple]: '{}', 'feeds/a/b.xml': '', 'feeds/a-xml': '', 'app.html': '' },
+    { headers, fallback: 'app.html' },
+  );
+  const seen = async (path: string) => {
+    const answer = await get(path, { 'sec-fetch-mode': 'navigate' });
+    return ['content-type', 'x-frame-options', 'cache-control', 'vary'].map((name) => answer.headers[name]).join('|');
+  };
+  assert.equal(await seen(`/${apple}`), 'application/json|DENY|max-age=60|Origin');
+  assert.equal(await seen('/feeds/a/b.xml'), 'application/atom+xml|SAMEORIGIN|max-age=60|Origin');
+  assert.equal(await seen('/feeds/a-xml'), 'application/octet-stream|DENY|max-age=60|Origin');
+  assert.equal(await seen('/feeds/gone.xml'), 'text/html; charset=utf-8|DENY|no-cache|Origin, Accept, Sec-Fetch-Mode');
+});
+
+test('a sealed file is served or named in a warning', async () => {
+  const served = { 'assets/node_modules/.pnpm/icons/a.ttf': 'a', '.vite/manifest.json': 'a', '.well-known/a': 'a' };
+  const others = { '.env': '', 'a/.cache/b': '', 'a/.cache/c': '', '.gitignore': '', 'a\\b': '' };
+  const headers = [{ path: '/about', values: { A: 'b' } }];
+  const release = await deploy({ ...served, ...others }, { dotfiles: ['.vite'], headers });
+  for (const path of Object.keys(served)) assert.equal(await said(`/${path}`), '200 a', path);
+  const { warnings = [] } = value(await daemon().driver.check(release, NEVER));
+  assert.deepEqual(
+    warnings.map((warning) => /: (.*?)\. /.exec(warning)?.[1]),
+    ['.env, a/.cache/', 'a\\b', '/about'],
+  );
 });
 
 test('the carried file is served at its name, before a sealed one', async () => {

@@ -1,12 +1,12 @@
 import type { Digest, Evidence } from '@idunn/kernel';
 import type { StaticPlan } from '@idunn/release';
-import type { SiteLink } from '../ports/site-port.ts';
+import type { SiteCheck, SiteLink } from '../ports/site-port.ts';
 import type { SiteDirectory } from '../records/site.ts';
 
 export interface SiteEffectShapes {
   'install-site': { asks: { site: SiteDirectory }; answers: 'installed' };
   /** A check counts for one `round`; every freeze begins another. */
-  'check-site': { asks: { site: SiteDirectory; round: number }; answers: { carry: Digest | null } };
+  'check-site': { asks: { site: SiteDirectory; round: number }; answers: SiteCheck };
   'flip-site': { asks: { site: SiteDirectory }; answers: { carried: Digest | null } };
   'serve-site': { asks: { plan: Digest }; answers: { served: string | null } };
   /** Without a plan: of a site that is in no record. */

@@ -15,17 +15,21 @@ export type SiteLink =
   /** A directory, a file, or a link that names no release directory; `what` says which. */
   | { readonly kind: 'foreign'; readonly what: string };
 
+export interface SiteCheck {
+  /** The digest of the carried file's source as it is now. */
+  readonly carry: Digest | null;
+  /** They name sealed files that will not be served, and settings without effect. */
+  readonly warnings?: readonly string[];
+}
+
 /** The release directories of a static target, its link, and the serving of that link. Every call may be repeated. */
 export interface SitePort {
   /** `absent`: nothing is at that path. */
   link(plan: StaticPlan): Promise<Evidence<SiteLink>>;
   /** Makes the directory from the sealed release, whole or not at all. */
   install(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'installed'>>;
-  /**
-   * The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. It
-   * answers the digest of that source as it is now.
-   */
-  check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<{ readonly carry: Digest | null }>>;
+  /** The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. */
+  check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<SiteCheck>>;
   /** Copies the carried file, then renames a fresh link over the current one. It never replaces a foreign one. */
   flip(site: SiteRelease): Promise<Outcome<{ readonly carried: Digest | null }>>;
   /**
@@ -39,6 +43,6 @@ export interface SitePort {
   isRouted(target: string): Promise<boolean>;
   /** Removes the route, and the link that a plan names. The directories stay, and so does a foreign link. */
   withdraw(target: string, plan: StaticPlan | null): Promise<Outcome<'withdrawn'>>;
-  /** Deletes the other directories, but never the linked one, nor one whose assets are still to be found (F4). */
+  /** Deletes the other directories, but never the linked one, nor old assets that are still served (F4). */
   prune(plan: StaticPlan, keep: readonly string[]): Promise<Outcome<'pruned'>>;
 }

@@ -84,13 +84,15 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
 }
 
 function siteRows(plan: StaticPlanAnswer): [string, string][] {
-  const { artifact, releaseRoot, currentLink, carry, fallback, keepAssetsMs } = plan.site;
+  const { artifact, releaseRoot, currentLink, carry, fallback, keepAssetsMs, dotfiles = [], headers = [] } = plan.site;
   const served = `${currentLink}/${artifact}`;
   const rows: ([string, string] | null)[] = [
     ['releases', `in ${releaseRoot}; ${plan.retainReleases} are kept`],
     ['serves', served],
     carry === null ? null : ['carries', `${carry.source} as ${carry.destination}`],
     fallback === null ? null : ['fallback', `${fallback}, for a page that has no file`],
+    dotfiles.length === 0 ? null : ['dotfiles', `${dotfiles.join(', ')} served`],
+    ...headers.map(({ path, values }): [string, string] => ['headers', `${path}: ${Object.keys(values).join(', ')}`]),
     ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
     plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a flip`],
   ];
@@ -233,10 +235,11 @@ const packaged = ({ artifact, path }: { artifact: string; path: string }): strin
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
 function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
-  const { name, listen, prefixes, stripPrefix, serviceProtocol, tls, limits = {} } = route;
+  const { name, listen, prefixes, stripPrefix, sticky, serviceProtocol, tls, limits = {} } = route;
   return [
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
+    ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
     `holds at most ${duration(holdMs)}`,
     ...(tls?.acme === true ? ['certificates by ACME'] : []),
     ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),

@@ -353,6 +353,7 @@ export const plan = z.object({
       holdBytes: z.number(),
       prefixes: z.array(z.string()).optional(),
       stripPrefix: z.literal(true).optional(),
+      sticky: z.string().optional(),
       inRegion: z.literal(true).optional(),
       proxy: z.exactOptional(proxy),
       firewall: z.exactOptional(z.literal(true)),
@@ -463,6 +464,8 @@ export const staticPlan = plan
       carry: z.object({ source: z.string(), destination: z.string() }).nullable(),
       fallback: z.string().nullable(),
       keepAssetsMs: z.number(),
+      dotfiles: z.array(z.string()).optional(),
+      headers: z.array(z.object({ path: z.string(), values: z.record(z.string(), z.string()) })).optional(),
     }),
   });
 

@@ -1,6 +1,6 @@
 import { constants, lstatSync } from 'node:fs';
 import { chmod, link, mkdir, rename, unlink } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import {
@@ -15,12 +15,14 @@ import {
   syncPath,
   writeSmall,
 } from '@idunn/release';
-import { DRAFT, isDirectory, namesIn } from '../files.ts';
-import { MANIFEST, readFlip, type SiteManifest } from './layout.ts';
-import { ownManifest, readLink } from './link.ts';
+import { DRAFT } from '../files.ts';
+import { hashedByContent } from './content-hash.ts';
+import { MANIFEST, type SiteManifest } from './layout.ts';
+import { readLink } from './link.ts';
 
 /** Where a directory is while it is made or deleted. A target does one of those at a time. */
-const draftOf = ({ site, fleet, target }: StaticPlan): string => join(site.releaseRoot, `.${fleet}.${target}${DRAFT}`);
+export const draftOf = ({ site, fleet, target }: StaticPlan): string =>
+  join(site.releaseRoot, `.${fleet}.${target}${DRAFT}`);
 
 /** Root writes only where no other user decides what a path leads to. */
 export async function checkPlaces({ site }: StaticPlan): Promise<Outcome<'trusted'>> {
@@ -61,7 +63,8 @@ export async function makeRelease(
   const draft = draftOf(plan);
   const tree = join(draft, artifact.id);
   const current = readLink(plan);
-  const known = new Map(current?.kind === 'release' ? current.manifest.files : []);
+  const before = current?.kind === 'release' ? current.manifest : null;
+  const known = new Map(before?.files);
   const made = new Set([draft, tree]);
   for (const file of artifact.files) {
     for (let above = dirname(join(tree, file.path)); !made.has(above); above = dirname(above)) made.add(above);
@@ -94,7 +97,8 @@ export async function makeRelease(
       else if (file.link === undefined) copied.push(to);
     });
     if (altered !== undefined) return refused(refusal('release-altered', `${altered} is not what was sealed.`));
-    writeSmall(join(draft, MANIFEST), Buffer.from(JSON.stringify(manifestOf(plan, artifact))), 0o444);
+    const hashed = await hashedByContent(tree, artifact.files, before, signal);
+    writeSmall(join(draft, MANIFEST), Buffer.from(JSON.stringify({ ...manifestOf(plan, artifact), hashed })), 0o444);
     await atOnce(FILES_AT_ONCE, [...copied, join(draft, MANIFEST), ...made], syncPath);
     await rename(draft, directory);
     return ok('installed');
@@ -111,23 +115,7 @@ const manifestOf = ({ fleet, target, site }: StaticPlan, { id, files }: SealedAr
   target,
   artifact: id,
   fallback: site.fallback,
+  ...(site.dotfiles && { dotfiles: site.dotfiles }),
+  ...(site.headers && { headers: site.headers }),
   files: files.filter((file) => file.link === undefined).map(({ path, digest }) => [path, digest]),
 });
-
-/** Deletes only what this target made. A directory loses its name first, so none is ever half there. */
-export async function pruneReleases(plan: StaticPlan, keep: readonly string[], nowMs: number): Promise<void> {
-  const releaseRoot = resolve(plan.site.releaseRoot);
-  const current = readLink(plan);
-  const linked = current?.kind === 'release' ? [current.directory] : [];
-  const earlier = linked.flatMap((one) => readFlip(one)?.earlier ?? []).filter(({ untilMs }) => untilMs > nowMs);
-  const needed = new Set([...linked, ...earlier.map(({ directory }) => directory)]);
-  const draft = draftOf(plan);
-  await removeOwnTree(draft);
-  for (const name of await namesIn(releaseRoot)) {
-    const directory = join(releaseRoot, name);
-    if (keep.includes(name) || needed.has(directory)) continue;
-    if (!isDirectory(directory) || ownManifest(plan, directory) === null) continue;
-    await rename(directory, draft);
-    await removeOwnTree(draft);
-  }
-}

@@ -14,9 +14,11 @@ import {
 import { isErrno, messageOf } from '../errors.ts';
 import { removeEmpty } from '../files.ts';
 import { Turns } from '../turns.ts';
-import { checkPlaces, makeOpen, makeRelease, pruneReleases } from './directories.ts';
+import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';
+import { pruneReleases } from './prune.ts';
 import type { SiteRoutes } from './routes.ts';
+import { siteWarnings } from './warnings.ts';
 
 export interface SiteDriverOptions {
   /** The fleet's directory of sealed releases. */
@@ -83,17 +85,23 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
         const [{ plan }, directory] = [site, directoryOf(site)];
         const artifact = await sealed(site);
         if (!artifact.ok) return artifact;
+        const root = join(directory, artifact.value.id);
         const difference =
           ownManifest(plan, directory) === null
             ? 'it is missing'
-            : await artifactDifference(join(directory, artifact.value.id), artifact.value, digests);
+            : await artifactDifference(root, artifact.value, digests);
         if (difference !== null) {
           return refused(refusal('site-directory-altered', `${directory} is not what was sealed: ${difference}.`));
         }
         const carry = plan.site.carry === null ? null : await readCarry(plan.site.carry.source);
         if (carry?.ok === false) return carry;
         const free = await routes.check(plan, directory);
-        return free.ok ? ok({ carry: carry === null ? null : digestBytes(carry.value) }) : free;
+        if (!free.ok) return free;
+        const warnings = siteWarnings(plan, root, artifact.value.files);
+        return ok({
+          carry: carry === null ? null : digestBytes(carry.value),
+          ...(warnings.length > 0 && { warnings }),
+        });
       }),
     flip: (site) =>
       inTurn(site.plan, async () => {

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hashedness } from './hashed.ts';
+import { isHashedByName, mayBeHashed } from './hashed.ts';
 
 const NAMES = {
   surely: [
     'assets/index-BxK3a_9-.js',
-    'assets/index-BxK3a_9-.js.map.gz',
+    'assets/index-t1Sv7vhQ.css',
+    '_app/immutable/nodes/0.abcdefgh.js',
+    'images/a_hu_3f2a1b9c0d1e2f3a.webp',
     '_nuxt/BxK3a_9z.js',
     '_astro/index.abcdefgh.css',
     '_next/static/chunks/main.js',
@@ -13,6 +15,12 @@ const NAMES = {
     `css/main.min.${'0a'.repeat(32)}.css`,
   ],
   perhaps: [
+    'assets/index-BxK3a_9-.js.map.gz',
+    'assets/index-BxK3a_9-.js.map',
+    'assets/theme-macOSBig.css',
+    'assets/fix-iPhone15.js',
+    'assets/team-McDonald.jpg',
+    'widget-550e8400-e29b-41d4-a716-44665544000a.js',
     'assets/logo-v2-final.png',
     'assets/a-IMG_1234.jpg',
     'assets/x-myScript.js',
@@ -31,8 +39,11 @@ const NAMES = {
     'assets/about-us.jpg',
     'assets/parseURL.js',
     'sw.js',
+    '_next/static/constant/_buildManifest.js',
   ],
 };
+
+const hashedness = (path: string): string => (isHashedByName(path) ? 'surely' : mayBeHashed(path) ? 'perhaps' : 'no');
 
 for (const [expected, names] of Object.entries(NAMES)) {
   test(`names that are hashed: ${expected}`, () => {

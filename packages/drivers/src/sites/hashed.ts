@@ -1,27 +1,38 @@
 /** Source maps and precompressed copies share the name of their asset. */
 const SIDE_ENDINGS = /(?:\.map)?(?:\.(?:gz|br))?$/;
-/** Astro, SvelteKit and Next.js put only hashed files here. */
-const ALWAYS = /(?:^|\/)(?:_astro|_app\/immutable|_next\/static)\//;
+const PAGE = /\.html?$/;
+/** Astro, SvelteKit and Next.js put only hashed files here. Next.js also has a directory with its random build id. */
+const HASHED_DIRECTORY = /(?:^|\/)(?:_astro|_app\/immutable|_next\/static\/(?:chunks|css|media|[\w-]{21}))\//;
+/** An image that Hugo has processed. */
+const HUGO_IMAGE = /_hu_?[0-9a-f]{14,}[^/]*$/;
 /** webpack, Parcel and Hugo. A date or a word such as `facade` is no hash. */
-const HEXADECIMAL = /[-._](?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{8,128}(?:\.chunk|\.min)?\.\w+$/;
+const HEXADECIMAL = /(?:^|[-._/])(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{8,128}(?:\.chunk|\.min|\.bundle)?\.\w+$/;
+const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
 /** Vite, Rollup and esbuild, in their directories. Only Nuxt puts no name in front. */
 const SHORT = /(?:^|\/)(?:_nuxt\/|(?:assets|_nuxt|chunks)\/.*[-.])([\w-]{8})\.\w+$/;
 /** In one case, or of words and numbers: `v2-final`, `IMG_1234`, `SemiBold`, `Q3Report`. */
 const WRITTEN = /^(?:[^A-Z]+|[^a-z]+|(?:[A-Z]?[a-z]{2,}|[A-Z]{2,}\b|[A-Za-z]?\d+x?|-)+)$/;
-/** In the name of a feed, a record or a document, such digits are more often an id. */
-const OF_BUILD = /\.(?:[cm]?js|css|wasm|woff2?|[ot]tf|png|jpe?g|gif|svg|webp|avif)$/;
-const PAGE = /\.html?$/;
+/** Three letters with a vowel, as in `iPhone15` and `macOSBig`. */
+const SYLLABLE = /(?=.{0,2}[aeiouAEIOU])[A-Za-z][a-z]{2}/;
+/** Three of four hashes of Rollup begin so, because their first character holds only two bits. */
+const ROLLUP_START = /^[B-D]/;
+const CODE = /\.(?:[cm]?js|css)$/;
+
+/** Whether a name may hold a hash. Such a file is still served for a while after the flip that dropped it. */
+export function mayBeHashed(path: string): boolean {
+  const name = path.replace(SIDE_ENDINGS, '');
+  return !PAGE.test(name) && [HASHED_DIRECTORY, HUGO_IMAGE, HEXADECIMAL, SHORT].some((form) => form.test(name));
+}
 
 /**
- * Whether a path names its content. `surely` may be cached for ever. No deployment can take that back, so any doubt
- * makes it `perhaps`, which is kept after a flip and revalidated.
+ * Whether the path alone shows that a bundler named the file after its content. Bundlers hash scripts and style sheets
+ * before their last changes, so those hashes cannot be computed again. For other files see `hashedByContent`.
  */
-export function hashedness(path: string): 'surely' | 'perhaps' | 'no' {
-  const name = path.replace(SIDE_ENDINGS, '');
-  if (PAGE.test(name)) return 'no';
-  if (ALWAYS.test(name)) return 'surely';
-  const short = SHORT.exec(name)?.[1]?.replaceAll('_', '-');
-  const isHash = HEXADECIMAL.test(name) || (short !== undefined && !WRITTEN.test(short));
-  if (isHash && OF_BUILD.test(name)) return 'surely';
-  return isHash || short !== undefined ? 'perhaps' : 'no';
+export function isHashedByName(path: string): boolean {
+  if (PAGE.test(path) || path.endsWith('.map')) return false;
+  if (HASHED_DIRECTORY.test(path) || HUGO_IMAGE.test(path)) return true;
+  if (!CODE.test(path) || UUID.test(path)) return false;
+  if (HEXADECIMAL.test(path)) return true;
+  const short = SHORT.exec(path)?.[1]?.replaceAll('_', '-');
+  return short !== undefined && !WRITTEN.test(short) && (ROLLUP_START.test(short) || !SYLLABLE.test(short));
 }

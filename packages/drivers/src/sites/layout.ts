@@ -1,6 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Digest } from '@idunn/kernel';
+import type { SiteHeaders } from '@idunn/release';
 import { isErrno } from '../errors.ts';
 
 /** Idunn's two files in a release directory, beside the artifact. The driver writes them; the file server reads. */
@@ -17,7 +18,11 @@ export interface SiteManifest {
   readonly target: string;
   readonly artifact: string;
   readonly fallback: string | null;
+  readonly dotfiles?: readonly string[];
+  readonly headers?: readonly SiteHeaders[];
   readonly files: SealedFiles;
+  /** The files whose name was found to hold a hash of their bytes. Absent: none was looked at. */
+  readonly hashed?: readonly string[];
 }
 
 /** The hashed assets of an earlier release that no later one has. */
@@ -35,6 +40,8 @@ export interface Flip {
   readonly carried: { readonly name: string; readonly digest: Digest } | null;
   /** Newest first. */
   readonly earlier: readonly EarlierAssets[];
+  /** Names that look hashed, and have had another content. */
+  readonly reused?: readonly string[];
 }
 
 export const readManifest = (directory: string): SiteManifest | null =>

@@ -6,7 +6,7 @@ import { PathTrust } from '@idunn/kernel/ownership';
 import { type StaticPlan, syncPath, writeDurably } from '@idunn/release';
 import { messageOf } from '../errors.ts';
 import { DRAFT, unlinkIfThere } from '../files.ts';
-import { hashedness } from './hashed.ts';
+import { isHashedByName, mayBeHashed } from './hashed.ts';
 import { type EarlierAssets, FLIP, type Flip, linkedBy, readFlip, readManifest, type SiteManifest } from './layout.ts';
 
 const CARRY_LIMIT_BYTES = 16_777_216;
@@ -65,7 +65,8 @@ export async function flipTo(plan: StaticPlan, directory: string, nowMs: number)
     const carried = carry === null ? ok(null) : await copyCarry(carry, directory);
     if (!carried.ok) return carried;
     const earlier = before === null ? [] : earlierAssets(before, manifest, nowMs, keepAssetsMs);
-    flip = { schema: 'idunn.site-flip/v1', carried: carried.value, earlier };
+    const reused = before === null ? [] : reusedNames(before, manifest);
+    flip = { schema: 'idunn.site-flip/v1', carried: carried.value, earlier, ...(reused.length > 0 && { reused }) };
     await writeDurably(join(directory, FLIP), JSON.stringify(flip), 0o444);
     const draft = `${currentLink}.idunn${DRAFT}`;
     await unlinkIfThere(draft);
@@ -86,9 +87,17 @@ async function copyCarry(
   return ok({ name: destination, digest: digestBytes(bytes.value) });
 }
 
+/** A name whose content has changed once holds no hash of it, whatever it looks like. */
+function reusedNames({ directory, manifest }: Linked, next: SiteManifest): readonly string[] {
+  const [digests, known] = [new Map(manifest.files), new Set(readFlip(directory)?.reused)];
+  return next.files
+    .filter(([path, digest]) => known.has(path) || ((digests.get(path) ?? digest) !== digest && isHashedByName(path)))
+    .map(([path]) => path);
+}
+
 function earlierAssets(before: Linked, next: SiteManifest, nowMs: number, keepMs: number): readonly EarlierAssets[] {
   const { directory, manifest } = before;
-  const hashed = manifest.files.filter(([path]) => hashedness(path) !== 'no');
+  const hashed = manifest.files.filter(([path]) => mayBeHashed(path));
   const last = { directory, artifact: manifest.artifact, untilMs: nowMs + keepMs, files: hashed };
   const present = new Set(next.files.map(([path]) => path));
   return [last, ...(readFlip(directory)?.earlier ?? [])]

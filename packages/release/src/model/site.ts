@@ -41,4 +41,14 @@ export interface SiteContract {
   readonly fallback: string | null;
   /** How long after a flip the hashed assets of the releases before it are still found. */
   readonly keepAssetsMs: number;
+  /** Names with a dot in front that are served. */
+  readonly dotfiles?: readonly string[];
+  /** Where several set one header of a file, the last wins. */
+  readonly headers?: readonly SiteHeaders[];
+}
+
+/** Response headers for the files that `path` matches. It begins with a slash, and may hold `*`. */
+export interface SiteHeaders {
+  readonly path: string;
+  readonly values: Readonly<Record<string, string>>;
 }

@@ -85,6 +85,23 @@ test('a static recipe has one directory and nothing that needs a process', () =>
   assert.deepEqual(faults(parseRecipe(`${RECIPE}fallback = "../x"`, 'r')), ['invalid-value static_release.fallback']);
 });
 
+test('headers and dotfiles that the file server could not use are refused', () => {
+  const rule = (values: string, path = '/*'): string =>
+    `[[static_release.headers]]\npath = "${path}"\nvalues = { ${values} }`;
+  const good = `dotfiles = [".vite"]\n${rule('Cache-Control = "no-store"')}`;
+  assert.equal(parseRecipe(RECIPE + good, 'r').ok, true);
+  for (const text of [
+    'dotfiles = [".."]',
+    'dotfiles = ["a/.b"]',
+    rule('A = "b"', '*.js'),
+    rule('A = "b\\nC: d"'),
+    rule('"A:" = "b"'),
+    rule('content-length = "1"'),
+  ]) {
+    assert.match(faults(parseRecipe(RECIPE + text, 'r')).join(), /^invalid-value static_release\.[^,]+$/, text);
+  }
+});
+
 test('a static binding grants nothing to a process, and no other binding has its fields', () => {
   const added = {
     'workload.user': 'user = "www"',

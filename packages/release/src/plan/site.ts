@@ -33,7 +33,7 @@ export function checkCarry(asked: RecipeDocument, { binding, document }: Binding
 
 export const compileSite = (
   fleet: Fleet,
-  { artifact, fallback }: NonNullable<Recipe['static_release']>,
+  { artifact, fallback, dotfiles, headers }: NonNullable<Recipe['static_release']>,
   binding: Binding,
 ): SiteContract => ({
   artifact,
@@ -41,4 +41,6 @@ export const compileSite = (
   carry: binding.workload.carry ?? null,
   fallback: fallback ?? null,
   keepAssetsMs: binding.workload.keep_assets ?? KEEP_ASSETS_MS,
+  ...(dotfiles && { dotfiles }),
+  ...(headers && { headers }),
 });

@@ -22,6 +22,7 @@ import {
 } from '../configuration/fields.ts';
 import type { Path } from '../configuration/path.ts';
 import { DEPENDENCY_KINDS } from '../model/graph.ts';
+import { staticRelease } from './static-release.ts';
 
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
@@ -266,7 +267,7 @@ export const recipeShape = {
   service: service.optional(),
   process: z.array(companion).max(COMPANION_LIMIT).optional(),
   job: z.array(job).max(JOB_LIMIT).optional(),
-  static_release: z.strictObject({ artifact: id, fallback: relativePath.optional() }).optional(),
+  static_release: staticRelease.optional(),
   health: health.optional(),
   state: state.optional(),
   migration: list(migration),

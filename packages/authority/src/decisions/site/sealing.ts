@@ -30,14 +30,14 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   }
   yield* passPermit({ tx, e, subject: site }, 'deploy');
   if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
-  yield* attempt(e, checkOf(tx, site), long(CHECK));
+  const { warnings } = yield* attempt(e, checkOf(tx, site), long(CHECK));
   const { takenBy } = e.target;
   if (takenBy !== null) yield wait(`${takenBy}, which takes the target down`, 'it ends by itself', { untilMs });
   const freeze = yield* passFreeze(tx, e, 'sealing');
   const previous = yield* readLink(e, plan, untilMs);
   const note = `to ${site.directory}${previous === null ? '' : `, from ${previous}`}`;
   const intent = { phase: 'flipping', step: 'intended', site, previous, carried: null } as const;
-  return enter(intent, { freeze, note, target: { takenBy: tx.id } });
+  return enter(intent, { freeze, note, target: { takenBy: tx.id }, ...(warnings && { warnings }) });
 }
 
 /** The directory that the link names before the intent, `null` without a link. Anything else there is not ours. */

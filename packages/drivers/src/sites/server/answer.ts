@@ -1,9 +1,8 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
-import { extname } from 'node:path';
-import { contentType } from 'mime-types';
 import send from 'send';
-import { hashedness } from '../hashed.ts';
 import { type Choice, type ChosenFile, within } from './choose.ts';
+import type { Release } from './release.ts';
+import { typeOf } from './types.ts';
 
 const FOR_EVER = 'public, max-age=31536000, immutable';
 /** In the order of preference. */
@@ -11,7 +10,7 @@ const ENCODINGS = { br: '.br', gzip: '.gz' } as const;
 /** A file's time says nothing here: a rollback brings an older one back. The digest is the only validator. */
 const SEND = { dotfiles: 'allow', index: false, etag: false, lastModified: false, cacheControl: false } as const;
 
-export function answer(request: IncomingMessage, response: ServerResponse, choice: Choice): void {
+export function answer(request: IncomingMessage, response: ServerResponse, release: Release, choice: Choice): void {
   if (choice.kind === 'malformed') return say(response, 400);
   if (choice.kind === 'redirect') return say(response, 301, { Location: choice.location });
   const status = choice.kind === 'file' ? 200 : choice.status;
@@ -21,13 +20,16 @@ export function answer(request: IncomingMessage, response: ServerResponse, choic
   const copies = compressed(found);
   const [encoding, { file, digest }] = copies.find(([name]) => accepts(request, name)) ?? [null, found];
   if (copies.length > 0) vary.push('Accept-Encoding');
-  if (vary.length > 0) response.setHeader('Vary', vary.join(', '));
+  response
+    .setHeader('Content-Type', typeOf(found.path))
+    .setHeader('Cache-Control', release.isImmutable(found.path) ? FOR_EVER : 'no-cache')
+    .setHeader('X-Content-Type-Options', 'nosniff');
+  for (const [name, value] of release.headersOf(found.path)) response.setHeader(name, value);
+  // The next release may have a file at this path.
+  if (choice.kind === 'missing') response.setHeader('Cache-Control', 'no-cache');
+  if (vary.length > 0) response.appendHeader('Vary', vary.join(', '));
   if (encoding !== null) response.setHeader('Content-Encoding', encoding);
   if (status === 200) response.setHeader('ETag', `"${digest.slice(-32)}"`);
-  response
-    .setHeader('Content-Type', contentType(extname(found.path)) || 'application/octet-stream')
-    .setHeader('Cache-Control', choice.kind === 'file' && hashedness(found.path) === 'surely' ? FOR_EVER : 'no-cache')
-    .setHeader('X-Content-Type-Options', 'nosniff');
   response.statusCode = status;
   send(request, encodeURIComponent(file), { ...SEND, acceptRanges: status === 200 })
     .on('error', (error: { readonly status?: number; readonly headers?: Record<string, string> }) =>

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { lookup } from 'mime-types';
+import { hiddenAt } from '../rules.ts';
 import type { Release, ServedFile, Tree } from './release.ts';
 
 /** A file under the path that gives its type, with the tree that may hold compressed copies. */
@@ -25,21 +26,26 @@ export function choose(
 ): Choice {
   const [, raw, query = ''] = /^(\/[^?#]*)(\?[^#]*)?/.exec(url) ?? [];
   const prefix = prefixes.find((one) => `${raw}/`.startsWith(`${one}/`)) ?? '';
-  const names = raw === undefined ? null : namesOf(raw.slice(prefix.length));
-  if (raw === undefined || names === null) return { kind: 'malformed' };
+  if (raw === undefined) return { kind: 'malformed' };
+  const fallbackIf = (isWanted: boolean): Choice | null => {
+    const page = isWanted && release.fallback !== null ? within(release.tree, release.fallback) : null;
+    return page === null ? null : { kind: 'missing', status: 200, found: page };
+  };
+  const names = namesOf(raw.slice(prefix.length));
+  if (names === null) return fallbackIf(isNavigation(headers)) ?? { kind: 'malformed' };
   // Relative, so it holds behind any proxy, and can name no other host.
   const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
   if (raw === prefix) return withSlash;
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
-  if (names.some((name, at) => name.startsWith('.') && (at > 0 || name !== '.well-known'))) return notFound();
+  if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(isNavigation(headers)) ?? notFound();
   const path = names.join('/');
   const index = (): ChosenFile | null => within(release.tree, [...names, 'index.html'].join('/'));
   const found = raw.endsWith('/') ? index() : fileAt(release, path, nowMs);
   if (found !== null) return { kind: 'file', found };
   if (!raw.endsWith('/') && index() !== null) return withSlash;
-  const { fallback } = release;
-  const page = fallback !== null && isNavigation(names, headers) ? within(release.tree, fallback) : null;
-  return page === null ? notFound() : { kind: 'missing', status: 200, found: page };
+  // Browsers and password managers take a 200 there to mean that the site supports the feature.
+  if (names[0] === '.well-known') return notFound();
+  return fallbackIf(isNavigation(headers) || mayWantPage(names.at(-1) ?? '', headers)) ?? notFound();
 }
 
 /** `null` of a path with a bad escape, a dot segment, or a name that no file has. */
@@ -65,10 +71,12 @@ const fileAt = (release: Release, path: string, nowMs: number): ChosenFile | nul
 /** Endings of assets. Others, as in `/users/ada.lovelace` or `/sites/example.com`, may be routes of an app. */
 const ASSET = /^(?:image|font|audio|video)\/|css|javascript|json|wasm|xml$|pdf|zip|text\/plain/;
 
-/** A browser says so, over HTTPS. Of other clients it is one that accepts a page, or anything. */
-function isNavigation(names: readonly string[], headers: IncomingHttpHeaders): boolean {
-  const name = names.at(-1) ?? '';
-  if (names[0] === '.well-known' || (name.includes('.') && ASSET.test(lookup(name) || ''))) return false;
-  const { 'sec-fetch-mode': mode, accept = '*/*' } = headers;
-  return mode === 'navigate' || accept.includes('text/html') || (mode === undefined && accept === '*/*');
+/** Browsers send `Sec-Fetch-Mode` only over HTTPS and to localhost. Elsewhere they ask for HTML first. */
+const isNavigation = ({ 'sec-fetch-mode': mode, accept = '' }: IncomingHttpHeaders): boolean =>
+  mode === undefined ? accept.startsWith('text/html') : mode === 'navigate';
+
+/** Of any other request: it accepts a page or states no preference, and its path does not end like an asset's. */
+function mayWantPage(name: string, { 'sec-fetch-mode': mode, accept = '*/*' }: IncomingHttpHeaders): boolean {
+  if (name.includes('.') && ASSET.test(lookup(name) || '')) return false;
+  return accept.includes('text/html') || (mode === undefined && accept === '*/*');
 }

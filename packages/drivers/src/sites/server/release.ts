@@ -1,8 +1,11 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Digest } from '@idunn/kernel';
+import type { SiteHeaders } from '@idunn/release';
 import { isErrno } from '../../errors.ts';
+import { isHashedByName } from '../hashed.ts';
 import { FLIP, type Flip, linkedBy, readFlip, readManifest, type SealedFiles, type SiteManifest } from '../layout.ts';
+import { matcherOf } from '../rules.ts';
 
 export interface ServedFile {
   /** On the disk, through no link. */
@@ -40,20 +43,39 @@ export class Tree {
 export class Release {
   readonly id: string;
   readonly fallback: string | null;
+  readonly dotfiles: readonly string[];
   readonly tree: Tree;
   /** Holds the carried file, if there is one. */
   readonly beside: Tree;
   readonly #earlier: readonly { readonly untilMs: number; readonly tree: Tree }[];
+  readonly #headers: readonly { readonly matcher: RegExp; readonly values: SiteHeaders['values'] }[];
+  readonly #hashed: ReadonlySet<string>;
+  readonly #reused: ReadonlySet<string>;
 
-  constructor(directory: string, manifest: SiteManifest, { carried, earlier }: Flip) {
+  constructor(directory: string, manifest: SiteManifest, { carried, earlier, reused }: Flip) {
     this.id = basename(directory);
     this.fallback = manifest.fallback;
+    this.dotfiles = manifest.dotfiles ?? [];
+    this.#headers = (manifest.headers ?? []).map((rule) => ({ matcher: matcherOf(rule), values: rule.values }));
+    this.#hashed = new Set(manifest.hashed);
+    this.#reused = new Set(reused);
     this.tree = new Tree(join(real(directory), manifest.artifact), manifest.files);
     this.beside = new Tree(real(directory), carried === null ? [] : [[carried.name, carried.digest]]);
     this.#earlier = earlier.map((one) => ({
       ...one,
       tree: new Tree(join(real(one.directory), one.artifact), one.files),
     }));
+  }
+
+  /** No deployment can call back what a browser has cached, so any doubt answers `false`. */
+  isImmutable(path: string): boolean {
+    if (this.beside.lists(path) || this.#reused.has(path)) return false;
+    return this.#hashed.has(path) || isHashedByName(path);
+  }
+
+  /** The headers that the recipe sets for a file, in its order. */
+  headersOf(path: string): readonly (readonly [name: string, value: string])[] {
+    return this.#headers.flatMap(({ matcher, values }) => (matcher.test(path) ? Object.entries(values) : []));
   }
 
   /** The tree of an earlier release that still has this asset. */

@@ -72,7 +72,7 @@ export class SiteListener {
       // The link is read once, so all of a response is of one release.
       const release = this.#release();
       if (isObservation) say(response, OBSERVATION.status, {}, release.id);
-      else answer(request, response, choose(release, this.#prefixes, url, headers, clock.wallMs()));
+      else answer(request, response, release, choose(release, this.#prefixes, url, headers, clock.wallMs()));
     } catch (error) {
       log(`${this.#link}: ${messageOf(error)}`);
       say(response, 503, { 'Retry-After': 1 }, isObservation ? messageOf(error) : undefined);

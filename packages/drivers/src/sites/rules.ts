@@ -1,0 +1,20 @@
+import type { SiteHeaders } from '@idunn/release';
+
+/** pnpm and Bun keep packages here, and Expo exports a package's fonts and images under that path. */
+const PACKAGE_STORES: ReadonlySet<string> = new Set(['.pnpm', '.bun']);
+
+/**
+ * The index of the name that keeps a path from being served, or -1. A name with a dot in front is hidden, because a
+ * site may be a whole repository. `dotfiles` are the recipe's exceptions.
+ */
+export const hiddenAt = (names: readonly string[], dotfiles: readonly string[]): number =>
+  names.findIndex((name, at) => {
+    if (!name.startsWith('.') || dotfiles.includes(name)) return false;
+    return at === 0 ? name !== '.well-known' : !(names[at - 1] === 'node_modules' && PACKAGE_STORES.has(name));
+  });
+
+/** Tests the path of a file in the artifact. A `*` stands for any characters, slashes too. */
+export const matcherOf = ({ path }: SiteHeaders): RegExp =>
+  new RegExp(`^${path.slice(1).split('*').map(literally).join('.*')}$`, 's');
+
+const literally = (text: string): string => text.replaceAll(/[^\w/]/g, String.raw`\$&`);
