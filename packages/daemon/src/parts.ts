@@ -27,6 +27,7 @@ import type { ApiParts } from './api/parts.ts';
 import { createRequesters } from './api/requester.ts';
 import { attendantCheck, attendedByTarget } from './attendant/attended-view.ts';
 import { authorizationParts, authorizerKeys } from './authorizations.ts';
+import { backupSettings } from './backups/settings.ts';
 import { buildParts } from './builds.ts';
 import type { CertificateService } from './certificates/parts.ts';
 import type { Drivers } from './drivers.ts';
@@ -56,6 +57,7 @@ import { fileServerChecks } from './sites.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
+import { upcoming } from './upcoming.ts';
 import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
@@ -171,6 +173,12 @@ export function apiParts(
       const explicit = bound === undefined ? [] : explicitWaits(bound);
       const { route, rehearsal } = withRehearsalTime(plan, explicit);
       return { holdMs: route && longestHoldMs(route, explicit), rehearsalMs: rehearsal?.timeoutMs ?? null };
+    },
+    upcomingOf(plan) {
+      if (isStaticPlan(plan)) return [];
+      const bound = ground.fleet.last.fleet.bindings.get(plan.target);
+      const { schedule } = backupSettings(ground.directories, plan.target, bound?.binding);
+      return upcoming(plan.launch.jobs ?? [], schedule, ground.machine.clock.wallMs());
     },
     policyOf: (plan) => plannedPolicy(ground, plan),
     async outdatedPlan(target) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlanAnswer } from '@idunn/client';
-import { prebuiltRows, stateChangeRows } from './plan.ts';
+import { prebuiltRows, stateChangeRows, upcomingRows } from './plan.ts';
 
 const BUILD = `sha256:${'b'.repeat(64)}`;
 const FILE = `sha256:${'f'.repeat(64)}`;
@@ -28,4 +28,20 @@ test('a plan says what would happen to the state this time', () => {
   assert.equal(now({ migration, refusal: null }), 'a backup, then 2 migrations from a/1 to a/3');
   assert.equal(now({ migration: null, refusal: null }), 'no migration runs');
   assert.deepEqual(stateChangeRows({}), []);
+});
+
+test('the next times are shown in the zone of their schedule', () => {
+  const times = ['2027-03-27T23:30:00.000Z', '2027-03-28T22:30:00.000Z'];
+  const schedule = { cron: '30 0 * * *', timeZone: 'Europe/Oslo', times };
+  const next = 'Sun 2027-03-28 00:30, Mon 2027-03-29 00:30 (Europe/Oslo)';
+  const rows = upcomingRows({
+    upcoming: [
+      { kind: 'job', job: 'sweep', ...schedule },
+      { kind: 'backup', job: null, ...schedule },
+    ],
+  });
+  assert.deepEqual(rows, [
+    ['next runs', `sweep: ${next}`],
+    ['backup', `at 30 0 * * *; next ${next}`],
+  ]);
 });

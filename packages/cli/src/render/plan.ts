@@ -64,6 +64,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(launch.writable?.scratch ?? []).map((path): [string, string] => ['scratch', path]),
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
     ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
+    ...upcomingRows(plan),
     ...(launch.compiled ?? []).map((one): [string, string] => ['compiled', `${packaged(one)}: ${one.args.join(' ')}`]),
     ...(plan.contracts ?? []).map((one): [string, string] => ['contract', `${one.id}: ${one.kind} ${packaged(one)}`]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
@@ -167,6 +168,17 @@ function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
   const when = `at ${schedule.cron} (${schedule.timeZone}), overlap ${overlap}, for at most ${duration(timeoutMs)}`;
   return `${id}: ${programOf(job)}${words}; ${when}`;
 }
+
+/** By the clocks of the schedule's zone, and with the weekday: that is how the user wrote it. */
+export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [string, string][] =>
+  upcoming.map(({ job, cron, timeZone, times }) => {
+    const local = times.map((time) => {
+      const weekday = new Date(time).toLocaleString('en-US', { timeZone, weekday: 'short' });
+      return `${weekday} ${new Date(time).toLocaleString('sv-SE', { timeZone }).replace(/:00$/, '')}`;
+    });
+    const next = `${local.join(', ')} (${timeZone})`;
+    return job === null ? ['backup', `at ${cron}; next ${next}`] : ['next runs', `${job}: ${next}`];
+  });
 
 function transitionRows({ transition }: PlanAnswer): [string, string][] {
   if (transition === undefined) return [];

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digest, refusal, rollout } from './common.ts';
+import { digest, instant, refusal, rollout } from './common.ts';
 import { manager, proxy } from './drivers.ts';
 import { graphContract } from './graph.ts';
 import { plannedPolicy } from './rollout.ts';
@@ -417,6 +417,18 @@ export const plan = z.object({
   ),
   /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
   waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
+  /** The next times of each job and of the backups. Only a preview has it, and only with a schedule. */
+  upcoming: z.exactOptional(
+    z.array(
+      z.object({
+        kind: z.enum(['job', 'backup']),
+        job: z.string().nullable(),
+        cron: z.string(),
+        timeZone: z.string(),
+        times: z.array(instant),
+      }),
+    ),
+  ),
   /** The policy that the binding names. Only the preview of a deployment has it. */
   policy: z.exactOptional(plannedPolicy),
   /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
@@ -454,7 +466,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })
-  .omit({ waits: true })
+  .omit({ waits: true, upcoming: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
     site: z.object({

@@ -109,6 +109,8 @@ export interface ApiParts {
   stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
   /** The waits that follow from the plan and today's binding; `null` for a static release. */
   waitsOf?(plan: AnyPlan): NonNullable<PlanAnswer['waits']> | null;
+  /** The next times of the plan's jobs, and of the backups in today's binding. */
+  upcomingOf?(plan: AnyPlan): NonNullable<PlanAnswer['upcoming']>;
   /** The policy that a deployment of the plan would meet now. */
   policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
   /** The plan of a static release that is retained. */

@@ -26,7 +26,8 @@ export function planRoutes(
 
   async function preview(plan: AnyPlan): ReturnType<ApiParts['compared']> {
     const waits = parts.waitsOf?.(plan);
-    return { ...(await parts.compared(plan)), ...(waits && { waits }) };
+    const upcoming = parts.upcomingOf?.(plan) ?? [];
+    return { ...(await parts.compared(plan)), ...(waits && { waits }), ...(upcoming.length > 0 && { upcoming }) };
   }
 
   server.post('/v1/plan', async (request, reply) => {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isFault, parseDocument } from '../configuration/document.ts';
 import { cronExpression, timeZone } from '../configuration/fields.ts';
 import { parseSections } from '../configuration/sections.ts';
-import { cronFault, dueTime, nextTime } from './schedule.ts';
+import { cronFault, dueTime, isTimeZone, nextTime } from './schedule.ts';
 
 function times(cron: string, zone: string, from: string, count: number): string[] {
   let atMs = Date.parse(from);
@@ -36,6 +36,27 @@ test('an hourly schedule stays hourly through both changes', () => {
   const hourly = (from: string): string[] => times('0 * * * *', 'Europe/Oslo', from, 3);
   assert.deepEqual(hourly('2027-10-30T23:30:00Z'), ['10-31T00:00', '10-31T01:00', '10-31T02:00']);
   assert.deepEqual(hourly('2027-03-27T23:30:00Z'), ['03-28T00:00', '03-28T01:00', '03-28T02:00']);
+});
+
+test('names, ranges, and a day beside a weekday mean what they mean in cron', () => {
+  const days = (cron: string): string =>
+    times(cron, 'UTC', '2027-01-01T12:00Z', 3)
+      .map((at) => at.slice(0, 5))
+      .join(' ');
+  const meanings = {
+    '0 0 13 * fri': '01-08 01-13 01-15',
+    '0 0 */2 * 1': '01-11 01-25 02-01',
+    '0 0 1 * */2': '04-01 05-01 06-01',
+    '0 0 1-7 * +MON': '01-04 02-01 03-01',
+    '0 0 * * 0': '01-03 01-10 01-17',
+    '0 0 * * 7': '01-03 01-10 01-17',
+    '0 0 * * 6-7': '01-02 01-03 01-09',
+    '0 0 */10 * *': '01-11 01-21 01-31',
+    '0 0 1 FEB-jun/2 *': '02-01 04-01 06-01',
+    '@weekly': '01-03 01-10 01-17',
+  };
+  for (const [cron, meaning] of Object.entries(meanings)) assert.equal(days(cron), meaning, cron);
+  assert.deepEqual(['BST', 'ast', '', 'Europe/London', 'CET'].filter(isTimeZone), ['Europe/London', 'CET']);
 });
 
 test('of many times that have passed, the earliest is due', () => {

@@ -1,4 +1,5 @@
 import { Cron } from 'croner';
+import { dialectMessage, dialectOf } from './dialects.ts';
 
 /** When something recurs. Times are milliseconds of the wall clock since 1970. */
 export interface Schedule {
@@ -16,9 +17,16 @@ const cronOf = ({ cron, timeZone }: Schedule): Cron =>
   new Cron(cron, {
     mode: '5-or-6-parts',
     fixedTimeRule: 'no-wildcard',
+    domAndDow: needsBothDays(cron),
     // An offset spares the process the zone database, which takes megabytes.
     ...(timeZone === 'UTC' ? { utcOffset: 0 } : { timezone: timeZone }),
   });
+
+/** As in Vixie cron, either the day or the weekday may match, unless one of them begins with a star. */
+function needsBothDays(cron: string): boolean {
+  const [day = '', , weekday = ''] = cron.trim().split(/\s+/).slice(-3);
+  return day.startsWith('*') || weekday.startsWith('*');
+}
 
 /** The first time later than `afterMs`; `null` if there is none. Throws for an unchecked schedule. */
 export const nextTime = (schedule: Schedule, afterMs: number): number | null =>
@@ -32,6 +40,13 @@ export function dueTime(schedule: Schedule, afterMs: number, nowMs: number): num
 
 /** What is wrong with a cron expression; `null` if nothing is. */
 export function cronFault(cron: string): string | null {
+  const dialect = dialectOf(cron);
+  if (dialect === null) return syntaxFault(cron);
+  const isUsable = dialect.cron !== null && syntaxFault(dialect.cron) === null;
+  return dialectMessage(isUsable ? dialect : { ...dialect, cron: null });
+}
+
+function syntaxFault(cron: string): string | null {
   const form = 'a cron expression has five fields (minute, hour, day, month, weekday), such as "30 2 * * *"';
   // The library would take a date for a schedule of one run.
   if (cron.includes(':') || !/^\s*(?:@\S+|\S+(?:\s+\S+){4,5})\s*$/.test(cron)) return form;
@@ -43,5 +58,8 @@ export function cronFault(cron: string): string | null {
   }
 }
 
+/** No IANA names. The runtime takes them for zones that few mean by them: BST is Bangladesh, and AST is Alaska. */
+const MISLEADING_ZONE = /^(?:ACT|ART|AST|BST|ECT|NST|SST)?$/i;
+
 export const isTimeZone = (timeZone: string): boolean =>
-  timeZone === 'UTC' || (timeZone !== '' && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);
+  timeZone === 'UTC' || (!MISLEADING_ZONE.test(timeZone) && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);

@@ -1,0 +1,139 @@
+/**
+ * Schedules of other tools. Each is refused by name, with the cron expression that means the same where there is one.
+ * An expression that has one meaning here and in every tool that takes it is no other dialect.
+ */
+
+const FIELDS = 'minute, hour, day, month, weekday';
+const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
+/** The least and the greatest value of each of the five fields. */
+const RANGES = [
+  [0, 59],
+  [0, 23],
+  [1, 31],
+  [1, 12],
+  [0, 6],
+] as const;
+const SYSTEMD_WORDS: Readonly<Record<string, string>> = {
+  minutely: '* * * * *',
+  hourly: '0 * * * *',
+  daily: '0 0 * * *',
+  weekly: '0 0 * * MON',
+  monthly: '0 0 1 * *',
+  quarterly: '0 0 1 1,4,7,10 *',
+  semiannually: '0 0 1 1,7 *',
+  yearly: '0 0 1 1 *',
+  annually: '0 0 1 1 *',
+};
+const ON_CALENDAR = /^(?:([a-z,.-]+) )?(?:(?:(\S+)-)?([^\s-]+)-([^\s-]+) )?([^\s:]+):([^\s:]+)(?::([^\s:]+))?( \S+)?$/i;
+const INTERVAL = /^(?:rate\(|@every )(?:(\d+) ?(m|minutes?|h|hours?|days?)\)?$)?/;
+
+/** What another tool's schedule is, and the five fields that mean the same. */
+export interface Dialect {
+  readonly what: string;
+  readonly cron: string | null;
+}
+
+export const dialectMessage = ({ what, cron }: Dialect): string =>
+  `${what}; ${cron === null ? `write five fields (${FIELDS})` : `write "${cron}"`}`;
+
+export function dialectOf(text: string): Dialect | null {
+  const schedule = text.trim().replaceAll(/\s+/g, ' ');
+  const [, zone, unzoned = ''] = /^(?:CRON_)?TZ=(\S+) (.*)$/.exec(schedule) ?? [];
+  if (zone !== undefined) return { what: `the zone ${zone} goes into the time zone field beside it`, cron: unzoned };
+  const wrapped = /^cron\((.*)\)$/.exec(schedule)?.[1];
+  if (wrapped !== undefined) return aws(wrapped.split(' '));
+  return interval(schedule) ?? onCalendar(schedule) ?? byFields(schedule.split(' '));
+}
+
+function byFields(fields: readonly string[]): Dialect | null {
+  if (fields.length === 7 && !/[a-z/]/i.test(fields[6] ?? '')) {
+    return withSeconds('this is a Quartz schedule, with a second and a year', fields, fromOne);
+  }
+  if (fields.length === 6) return sixFields(fields);
+  if (fields.length !== 5) return null;
+  if (fields.some((field) => /^H(?:$|[(/])/.test(field))) {
+    const fixed = fields.map((field, at) =>
+      field
+        .replace(/^H(?:\((\d+-\d+)\))?\//, (_, range?: string) => `${range ?? '*'}/`)
+        .replace(/^H(?:\((\d+)-\d+\))?$/, (_, from?: string) => from ?? String(RANGES[at]?.[0])),
+    );
+    return { what: 'this is a Jenkins schedule, whose H stands for a value that Jenkins picks', cron: fixed.join(' ') };
+  }
+  const isStepped = fields.some((field) => /(?:^|,)\d+\//.test(field));
+  return isStepped ? { what: 'a step after one number is how Quartz writes it', cron: standard(fields) } : null;
+}
+
+function sixFields(fields: readonly string[]): Dialect | null {
+  const [second, , hour, day = '', month, weekday = ''] = fields;
+  if (hour === '?' || month === '?' || /^\d{4}/.test(weekday)) return aws(fields);
+  if (day === '?' && fromOne(weekday) !== weekday) {
+    const spring = standard(fields.slice(1));
+    const what = `Quartz counts weekdays from Sunday as 1, and Spring, like "${spring}", from Monday`;
+    return withSeconds(`${what}. This is a schedule of one of them, taken here for Quartz`, fields, fromOne);
+  }
+  if (fields.some((field) => /(?:^|,)\d+\//.test(field))) {
+    return withSeconds('this is a Quartz or Spring schedule', fields, String);
+  }
+  if (second !== '0' || [day, weekday].some((field) => /^[*?+]/.test(field))) return null;
+  const what = 'this is a Spring schedule, where day and weekday must both match. In cron either may, unless + says so';
+  return withSeconds(what, fields, (days) => `+${days}`);
+}
+
+function withSeconds(what: string, fields: readonly string[], weekdays: (field: string) => string): Dialect {
+  const [second = '', minute = '', hour = '', day = '', month = '', weekday = '', year = '*'] = fields;
+  const five = standard([minute, hour, day, month, weekdays(weekday)]);
+  const cron = /^0+$/.test(second) ? five : `${stepped(second, 0)} ${five}`;
+  return { what, cron: year === '*' ? cron : null };
+}
+
+function aws(fields: readonly string[]): Dialect {
+  // Only AWS demands the question mark, and it counts weekdays from 1.
+  const weekdays = fields.includes('?') ? fromOne : String;
+  return withSeconds('this is a schedule as AWS has them, whose sixth field is the year', ['0', ...fields], weekdays);
+}
+
+/** Sunday is 1. A number after `/` or `#` is no weekday, and `L` alone is Saturday. */
+const fromOne = (field: string): string =>
+  field
+    .replace(/^L$/, '7')
+    .replaceAll(/(?<![/#\d])[1-7](?!\d)(L)?/g, (day, last?: string) =>
+      last === undefined ? (WEEKDAYS[Number(day) - 1] ?? day) : `${Number.parseInt(day, 10) - 1}L`,
+    );
+
+const standard = (fields: readonly string[]): string =>
+  fields.map((field, at) => (field === '?' ? '*' : stepped(field, at))).join(' ');
+
+/** `5/15` is every 15th value from 5. */
+function stepped(field: string, at: number): string {
+  const [least, most] = RANGES[at] ?? RANGES[0];
+  return field.replaceAll(/(?<=^|,)(\d+)\//g, (_, from: string) =>
+    Number(from) === least ? '*/' : `${from}-${most}/`,
+  );
+}
+
+function interval(schedule: string): Dialect | null {
+  const found = INTERVAL.exec(schedule);
+  if (found === null) return null;
+  const what = `this is an interval as ${schedule.startsWith('@') ? 'Go’s cron' : 'AWS'} writes it, not a time`;
+  const [count, unit] = [Number(found[1]), found[2]?.charAt(0)];
+  if (unit === 'm' && 60 % count === 0) return { what, cron: `*/${count} * * * *` };
+  if (unit === 'h' && 24 % count === 0) return { what, cron: `0 */${count} * * *` };
+  return { what, cron: unit === 'd' && count === 1 ? '0 0 * * *' : null };
+}
+
+/** systemd.time(7). There a date and a weekday must both match. */
+function onCalendar(text: string): Dialect | null {
+  const schedule = text.replace(/^OnCalendar=/, '');
+  const what = 'this is a time as systemd’s OnCalendar writes it';
+  if (Object.hasOwn(SYSTEMD_WORDS, schedule)) return { what, cron: SYSTEMD_WORDS[schedule] ?? null };
+  const found = ON_CALENDAR.exec(schedule);
+  if (found === null) return schedule.includes(':') || schedule !== text ? { what, cron: null } : null;
+  const [, days = '*', year = '*', month = '*', day = '*', hour = '', minute = '', second = '0', zone] = found;
+  const weekday = days.replaceAll(/([a-z]{3})[a-z]*/gi, '$1');
+  const both = day !== '*' && weekday !== '*' ? '+' : '';
+  const fields = [second, minute, hour, day, month, both + weekday, year].map((field) =>
+    field.replaceAll('..', '-').replaceAll(/\b0(?=\d)/g, ''),
+  );
+  const zoned = zone === undefined ? what : `${what}, and its zone goes into the time zone field beside it`;
+  return withSeconds(zoned, fields, String);
+}
