@@ -15,7 +15,9 @@ const REDIRECTS = 5;
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 const tokenAnswer = z.object({ token: z.string().optional(), access_token: z.string().optional() });
-const errorAnswer = z.object({ errors: z.array(z.object({ code: z.string(), message: z.string().optional() })) });
+/** `detail` may be any JSON. GitLab names the cause of a refusal only there, as a text. */
+const words = z.string().optional().catch(undefined);
+const errorAnswer = z.object({ errors: z.array(z.object({ code: z.string(), message: words, detail: words })) });
 
 export interface RegistryRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT';
@@ -72,7 +74,11 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
 
   /** Answers a challenge: by the login itself, or by a token that its realm gives for it. */
   async function logIn(challenge: string): Promise<string | null> {
-    const login = await loginFor(host, settings.auth_file ?? dockerConfig, settings.auth_file !== undefined);
+    const login = await loginFor(
+      `${host}/${name}`,
+      settings.auth_file ?? dockerConfig,
+      settings.auth_file !== undefined,
+    );
     described = login.described;
     if (!/^bearer /i.test(challenge)) return login.basic;
     const parameter = (key: string) =>
@@ -120,9 +126,9 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     const { statusCode: status = 0 } = answer;
     if (wanted.includes(status)) return answer;
     const [said] = errorAnswer.safeParse(jsonOf(await bodyOf(answer).catch(() => Buffer.alloc(0)))).data?.errors ?? [];
-    const words =
-      said === undefined ? '' : ` (${`${said.code}: ${said.message ?? ''}`.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
-    const reason = `${repository} answered ${status}${words} for ${what}`;
+    const cause = [said?.code, said?.message, said?.detail].filter(Boolean).join(': ');
+    const told = cause === '' ? '' : ` (${cause.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
+    const reason = `${repository} answered ${status}${told} for ${what}`;
     if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
     const code = isPassing(answer) ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';
     throw new RegistryFault(code, `${reason}.`);

@@ -22,8 +22,15 @@ export interface RegistryLogin {
   readonly described: string;
 }
 
-/** The login for a host from a file in the format of Docker's config.json. Only a file that was named must exist. */
-export async function loginFor(host: string, file: string, isNamed: boolean): Promise<RegistryLogin> {
+/** What a key of `auths` is for. Podman's may name a namespace or a repository; the path of Docker's means nothing. */
+const scopeOf = (key: string): string =>
+  apiHost(key) + (/^https?:|\/v[12]\/$/.test(key) ? '' : key.replace(/^[^/]*|\/+$/g, ''));
+
+/**
+ * The login for a repository from a file in the format of Docker's config.json. The most specific key counts, as in
+ * containers-auth.json(5). Only a file that was named must exist.
+ */
+export async function loginFor(repository: string, file: string, isNamed: boolean): Promise<RegistryLogin> {
   const bytes = await readFile(file).catch((error: unknown) => {
     if (!isNamed && isErrno(error, 'ENOENT', 'ENOTDIR')) return Buffer.from('{}');
     throw new RegistryFault('registry-denied', `The logins cannot be read: ${messageOf(error)}.`);
@@ -32,7 +39,9 @@ export async function loginFor(host: string, file: string, isNamed: boolean): Pr
   const config = dockerConfig.safeParse(jsonOf(bytes)).data;
   if (config === undefined) throw new RegistryFault('registry-denied', `${file} is not in the format of config.json.`);
   const of = <T>(all: Record<string, T>): T | undefined =>
-    Object.entries(all).find(([key]) => apiHost(key) === host)?.[1];
+    Object.entries(all)
+      .filter(([key]) => `${repository}/`.startsWith(`${scopeOf(key)}/`))
+      .toSorted(([one], [other]) => scopeOf(other).length - scopeOf(one).length)[0]?.[1];
   const { auth, username, password } = of(config.auths) ?? {};
   const pair = auth
     ? Buffer.from(auth, 'base64')
@@ -41,6 +50,8 @@ export async function loginFor(host: string, file: string, isNamed: boolean): Pr
       : null;
   if (pair !== null) return { basic: `Basic ${pair.toString('base64')}`, described: `with the login in ${file}` };
   const helper = of(config.credHelpers) ?? config.credsStore;
-  const why = helper ? `leaves it to docker-credential-${helper}, which Idunn does not run` : `has none for ${host}`;
+  const why = helper
+    ? `leaves it to docker-credential-${helper}, which Idunn does not run`
+    : `has none for ${repository}`;
   return { basic: null, described: `without a login: ${file} ${why}` };
 }

@@ -19,27 +19,40 @@ export async function getManifest({ ask, expect, repository }: RegistryConnectio
   throw new RegistryFault('package-altered', `The manifest that ${repository} gave for ${named} has another digest.`);
 }
 
-/** The entries of an index and the address of its next page; `null` if there is no such index. */
-async function readIndex({ ask, expect, repository }: RegistryConnection, path: string, ...absent: number[]) {
+/** A page of an index, with the address of the next. `other`: the registry gave something that is no index. */
+async function readIndex({ ask, expect }: RegistryConnection, path: string, ...absent: number[]) {
   const answer = await expect(await ask(path, { method: 'GET', headers: { accept } }), 'referrers', 200, ...absent);
   const read = index.safeParse(jsonOf(await bodyOf(answer))).data;
-  if (answer.statusCode !== 200) return null;
-  if (read === undefined) throw new RegistryFault('registry-unusable', `${repository} lists referrers in no index.`);
+  if (answer.statusCode !== 200) return { kind: 'absent', entries: [], next: null };
+  if (read === undefined) return { kind: 'other', entries: [], next: null };
   const next = /<([^>]+)>;\s*rel="?next/.exec(String(answer.headers['link']))?.[1];
-  return { entries: read.manifests ?? [], next: next === undefined ? null : new URL(next, answer.url).href };
+  return { kind: 'index', entries: read.manifests ?? [], next: next ? new URL(next, answer.url).href : null };
+}
+
+/** What the referrers API lists; nothing where there is none. Artifactory says so with 406. */
+async function readListed(connection: RegistryConnection, subject: Digest) {
+  let page = await readIndex(connection, `referrers/${subject}`, 400, 404, 405, 406);
+  const entries = [...page.entries];
+  for (let pages = 0; page.next !== null && pages < PACKAGE_LIMITS.referrers; pages += 1) {
+    page = await readIndex(connection, page.next);
+    if (page.kind !== 'index') {
+      throw new RegistryFault('registry-unusable', `${connection.repository} lists referrers in no index.`);
+    }
+    entries.push(...page.entries.slice(0, PACKAGE_LIMITS.referrers + 1));
+  }
+  return entries;
 }
 
 /** The tag under which clients keep the referrers for a registry without that API. */
 const tagOf = (subject: Digest): string => subject.replace(':', '-');
-const readTagged = async (connection: RegistryConnection, subject: Digest) =>
-  (await readIndex(connection, `manifests/${tagOf(subject)}`, 404))?.entries ?? [];
+/** GitLab answers that tag with the subject's own manifest. Idunn keeps the referrers under this one there. */
+const spareTagOf = (subject: Digest): string => `${tagOf(subject)}.referrers`;
+const readTag = (connection: RegistryConnection, tag: string) => readIndex(connection, `manifests/${tag}`, 404);
 
 export async function listReferrers(connection: RegistryConnection, subject: Digest): Promise<Digest[]> {
-  let page = await readIndex(connection, `referrers/${subject}`, 400, 404, 405);
-  const entries = page?.entries ?? (await readTagged(connection, subject));
-  for (let pages = 0; page?.next && pages < PACKAGE_LIMITS.referrers; pages += 1) {
-    page = await readIndex(connection, page.next);
-    entries.push(...(page?.entries ?? []).slice(0, PACKAGE_LIMITS.referrers + 1));
+  const entries = await readListed(connection, subject);
+  for (const tag of entries.length === 0 ? [tagOf(subject), spareTagOf(subject)] : []) {
+    entries.push(...(await readTag(connection, tag)).entries);
   }
   return [...new Set(entries.map(({ digest }) => digest).filter(isDigest))];
 }
@@ -55,13 +68,20 @@ export async function putManifest(connection: RegistryConnection, reference: str
     return (await connection.expect(answer, `the manifest ${name}`, 201)).resume();
   };
   const answer = await put(reference, OCI_MANIFEST, bytes);
-  const { subject, artifactType } = ociManifest.parse(jsonOf(bytes));
-  if (subject === undefined || answer.headers['oci-subject'] !== undefined) return;
+  const { subject, config, artifactType = config.mediaType } = ociManifest.parse(jsonOf(bytes));
+  if (subject === undefined) return;
   const own = { mediaType: OCI_MANIFEST, digest: digestBytes(bytes), size: bytes.length, artifactType };
-  const before = await readTagged(connection, subject.digest);
-  if (before.some(({ digest }) => digest === own.digest)) return;
-  const listed = { schemaVersion: 2, mediaType: OCI_INDEX, manifests: [...before, own] };
-  await put(tagOf(subject.digest), OCI_INDEX, Buffer.from(JSON.stringify(listed)));
-  if ((await readTagged(connection, subject.digest)).some(({ digest }) => digest === own.digest)) return;
-  throw new RegistryFault('registry-unreachable', `Others keep replacing the referrers of ${subject.digest}.`);
+  const isOwn = ({ digest }: { readonly digest: string }): boolean => digest === own.digest;
+  // Some registries send the header without having the API.
+  if (answer.headers['oci-subject'] !== undefined && (await readListed(connection, subject.digest)).some(isOwn)) return;
+  for (const tag of [tagOf(subject.digest), spareTagOf(subject.digest)]) {
+    const before = await readTag(connection, tag);
+    if (before.kind === 'other') continue;
+    if (before.entries.some(isOwn)) return;
+    const listed = { schemaVersion: 2, mediaType: OCI_INDEX, manifests: [...before.entries, own] };
+    await put(tag, OCI_INDEX, Buffer.from(JSON.stringify(listed)));
+    if ((await readTag(connection, tag)).entries.some(isOwn)) return;
+    throw new RegistryFault('registry-unreachable', `Others keep replacing the referrers of ${subject.digest}.`);
+  }
+  throw new RegistryFault('registry-unusable', `${connection.repository} lists referrers in no index.`);
 }

@@ -195,3 +195,65 @@ test('a referrer that a rival’s write drops from the fallback tag is listed ag
   assert.equal(codeOf(await registry.putManifest(digestBytes(own), own)), 'ok');
   assert.deepEqual(await registry.referrers(subject), { ok: true, value: [theirs, digestBytes(own)] });
 });
+
+/** A registry without the referrers API, which answers it with `status`. `tags` holds what was put. */
+async function withoutApi(t: TestContext, status: number, headers: object, tags = new Map<string, string>()) {
+  const { registry } = await clientOf(t, ({ method, url = '' }, response, body) => {
+    const name = /manifests\/(.*)/.exec(url)?.[1];
+    if (name === undefined) return response.writeHead(status).end(indexOf());
+    if (method === 'GET') return response.writeHead(tags.has(name) ? 200 : 404).end(tags.get(name));
+    tags.set(name, body.toString());
+    return response.writeHead(201, { ...headers }).end();
+  });
+  const about = { mediaType: OCI_MANIFEST, digest: subject, size: 1 };
+  const own = Buffer.from(JSON.stringify({ schemaVersion: 2, config: about, layers: [], subject: about }));
+  assert.deepEqual(await registry.referrers(subject), { ok: true, value: [] });
+  assert.equal(codeOf(await registry.putManifest(digestBytes(own), own)), 'ok');
+  assert.deepEqual(await registry.referrers(subject), { ok: true, value: [digestBytes(own)] });
+}
+
+test('referrers are kept under the tag where the API answers 406, as Artifactory’s did', (t) => withoutApi(t, 406, {}));
+
+test('a registry that sends OCI-Subject and lists nothing gets the tag too', async (t) => {
+  for (const status of [404, 200]) await withoutApi(t, status, { 'oci-subject': subject });
+});
+
+test('a referrers tag that gives the subject itself, as at GitLab, is left alone', async (t) => {
+  const [tag, manifest] = [subject.replace(':', '-'), '{"schemaVersion":2,"layers":[]}'];
+  const tags = new Map([[tag, manifest]]);
+  await withoutApi(t, 404, {}, tags);
+  assert.equal(tags.get(tag), manifest);
+});
+
+test('a refusal shows the detail in which GitLab names its cause', async (t) => {
+  const errors = [{ code: 'MANIFEST_INVALID', message: 'manifest invalid', detail: 'unknown media type: a/b' }];
+  const { registry } = await clientOf(t, (_, response) => response.writeHead(400).end(JSON.stringify({ errors })));
+  const put = await registry.putManifest('v1', Buffer.from('{}'));
+  assert.match(
+    put.ok ? '' : put.refusal.reason,
+    /400 \(MANIFEST_INVALID: manifest invalid: unknown media type: a\/b\)/,
+  );
+});
+
+test('of the logins for namespaces, the most specific one of the repository is sent', async (t) => {
+  const seen: string[] = [];
+  let host = '';
+  const { registry, dockerConfig } = await clientOf(t, ({ headers }, response) => {
+    host = headers.host ?? '';
+    if (headers.authorization !== undefined) seen.push(atob(headers.authorization.slice('Basic '.length)));
+    response.writeHead(401, { 'www-authenticate': 'Basic' }).end();
+  });
+  await registry.manifest('v1');
+  const loginOf = async (...paths: string[]): Promise<string | null> => {
+    const auths = Object.fromEntries(paths.map((path) => [host + path, { auth: btoa(`for ${path}`) }]));
+    await writeFile(dockerConfig, JSON.stringify({ auths }));
+    const { basic } = await loginFor(`${host}/a/b`, dockerConfig, true);
+    return basic && atob(basic.slice('Basic '.length));
+  };
+  assert.equal(await loginOf('/other', '/a/bc', '/a/b/c'), null);
+  assert.equal(await loginOf('/other', '/v2/'), 'for /v2/');
+  assert.equal(await loginOf('', '/a/b', '/a'), 'for /a/b');
+  assert.equal(await loginOf('/other', '', '/a'), 'for /a');
+  await registry.manifest('v1');
+  assert.equal(seen.at(-1), 'for /a');
+});

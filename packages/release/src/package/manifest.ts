@@ -12,6 +12,11 @@ export const LAYER_TYPES = {
 } as const;
 export const TENANT_ANNOTATION = 'idunn.tenant';
 
+/** GitLab's registry takes only the media types of its list. These are on it, and the annotation holds the real one. */
+export const TYPE_ANNOTATION = 'idunn.type';
+export const PLAIN_CONFIG = 'application/vnd.unknown.config.v1+json';
+export const PLAIN_LAYER = 'application/octet-stream';
+
 const MEBIBYTE = 1_048_576;
 export const PACKAGE_LIMITS = {
   /** Of all layers together, and again of all files when they are unpacked. */
@@ -31,14 +36,31 @@ export const ociDescriptor = z.object({
 });
 export type OciDescriptor = z.infer<typeof ociDescriptor>;
 
+const annotated = z.record(z.string(), z.string()).optional();
+const blobDescriptor = ociDescriptor.extend({ annotations: annotated });
+type BlobDescriptor = z.infer<typeof blobDescriptor>;
+
+export const withPlainType = ({ mediaType, digest, size }: OciDescriptor, plain: string): BlobDescriptor => ({
+  mediaType: plain,
+  digest,
+  size,
+  annotations: { [TYPE_ANNOTATION]: mediaType },
+});
+
+export const withRealType = ({ mediaType, digest, size, annotations }: BlobDescriptor): OciDescriptor => ({
+  mediaType: annotations?.[TYPE_ANNOTATION]?.slice(0, 255) ?? mediaType,
+  digest,
+  size,
+});
+
 /** Of an OCI image manifest 1.1, what Idunn reads. */
 export const ociManifest = z.object({
   schemaVersion: z.literal(2),
   artifactType: z.string().max(255).optional(),
-  config: ociDescriptor,
-  layers: z.array(ociDescriptor),
+  config: blobDescriptor,
+  layers: z.array(blobDescriptor),
   subject: ociDescriptor.optional(),
-  annotations: z.record(z.string(), z.string()).optional(),
+  annotations: annotated,
 });
 
 /** The blobs of a package, by what each is for. */
@@ -62,21 +84,27 @@ export const documentsOf = (of: PackageLayout): OciDescriptor[] => [of.statement
 
 /** It holds no time, so the same layers give the same digest. */
 export function packageManifest(layout: PackageLayout, commit: string): Buffer {
-  const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts];
-  const annotations = { 'org.opencontainers.image.revision': commit, [TENANT_ANNOTATION]: layout.tenant };
-  const manifest = { schemaVersion: 2, mediaType: OCI_MANIFEST, artifactType: PACKAGE_TYPE, config, layers };
-  return Buffer.from(canonicalJson({ ...manifest, annotations }));
+  const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts].map((blob, at) =>
+    withPlainType(blob, at === 0 ? PLAIN_CONFIG : PLAIN_LAYER),
+  );
+  const annotations = {
+    'org.opencontainers.image.revision': commit,
+    [TYPE_ANNOTATION]: PACKAGE_TYPE,
+    [TENANT_ANNOTATION]: layout.tenant,
+  };
+  return Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, config, layers, annotations }));
 }
 
 /** Checks a manifest against the limits, before any of its blobs is fetched. */
 export function readLayout(bytes: Uint8Array): Outcome<PackageLayout> {
   const name = digestBytes(bytes);
   const read = ociManifest.safeParse(jsonOf(bytes)).data;
-  if (read?.artifactType !== PACKAGE_TYPE) {
+  // Earlier versions of Idunn wrote the real types into `artifactType` and `mediaType`.
+  if (read === undefined || (read.artifactType ?? read.annotations?.[TYPE_ANNOTATION]) !== PACKAGE_TYPE) {
     const found = read === undefined ? 'no OCI image manifest' : (read.artifactType ?? read.config.mediaType);
     return refused(refusal('package-foreign', `${name} is no package of Idunn: it is ${found}.`));
   }
-  const { config: statement, layers } = read;
+  const [statement, layers] = [withRealType(read.config), read.layers.map(withRealType)];
   const [files, provenance, recipe, ...artifacts] = layers;
   const types = Object.values(LAYER_TYPES);
   const isTyped = [statement, ...layers].every(({ mediaType }, at) => mediaType === (types[at] ?? types.at(-1)));

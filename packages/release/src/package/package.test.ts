@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { promises } from 'node:fs';
-import { mkdir, mkdtemp, readdir, utimes, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readdir, utimes, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -14,14 +14,18 @@ import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import type { RegistryPort } from '../ports/registry-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { exampleStaticPlan, faultLines, refusalOf, STATIC_RECIPE, valueOf } from '../testing/documents.ts';
+import { makeReferrers } from '../trust/attestation.ts';
+import type { TrustPolicy } from '../trust/schema.ts';
+import { verifySignatures } from '../trust/signatures.ts';
 import { contentsOf } from './contents.ts';
 import { heldPackage, packagesDirectory, placeOf } from './held.ts';
 import { packLayer, unpackLayer } from './layers.ts';
-import { jsonOf, readLayout } from './manifest.ts';
+import { descriptorOf, jsonOf, OCI_MANIFEST, readLayout } from './manifest.ts';
 import { packRelease } from './pack.ts';
 import { parsePackageName } from './reference.ts';
 import { createPackageSource } from './source.ts';
 import { createBlobStore } from './store.ts';
+import { pullDocuments } from './transfer.ts';
 
 const key = signingKeyFromSeed(Buffer.alloc(32, 1).toString('base64'));
 const { signal } = new AbortController();
@@ -115,10 +119,37 @@ test('a manifest of an image, or above a limit, is refused by name', async (t) =
   const manifest = jsonOf(held.manifest) as { layers: object[] };
   const refusalFor = (change: object) => refusalOf(readLayout(Buffer.from(JSON.stringify({ ...manifest, ...change }))));
   const [last] = held.layout.artifacts;
-  assert.equal(refusalFor({ artifactType: undefined }).code, 'package-foreign');
+  assert.equal(refusalFor({ annotations: {} }).code, 'package-foreign');
   assert.equal(refusalFor({ layers: manifest.layers.toReversed() }).code, 'package-foreign');
   assert.match(refusalFor({ layers: [...manifest.layers, ...Array(61).fill(last)] }).reason, /65 layers/);
   assert.equal(refusalFor({ layers: [...manifest.layers, { ...last, size: 2 ** 32 }] }).code, 'package-too-large');
+});
+
+test('a package and a signature with the media types of earlier versions pull and verify', async (t) => {
+  const { held, place } = await packed(t, ORDINARY);
+  const { statement, files, provenance, recipe, artifacts } = held.layout;
+  const manifestOf = (artifactType: string, about: object): Buffer =>
+    Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, artifactType, ...about }));
+  const layers = [files, provenance, recipe, ...artifacts];
+  const manifest = manifestOf('application/vnd.idunn.build.v1+json', { config: statement, layers });
+  assert.match(manifest.toString(), /"mediaType":"application\/vnd.idunn.build.artifact.v1.tar\+zstd"/);
+  const subject = descriptorOf(OCI_MANIFEST, manifest);
+  const [{ artifactType, bytes } = assert.fail('no signature')] = valueOf(makeReferrers(subject.digest, key));
+  const config = descriptorOf('application/vnd.oci.empty.v1+json', Buffer.from('{}'));
+  const referrer = manifestOf(artifactType, { config, layers: [descriptorOf(artifactType, bytes)], subject });
+  await writeFile(placeOf(place, digestBytes(bytes)), bytes);
+  const registry: Partial<RegistryPort> = {
+    manifest: async (reference) => ok(reference === 'v1' ? manifest : referrer),
+    referrers: async () => ok([digestBytes(referrer)]),
+    download: async ({ blob, file: to }) => ok(await copyFile(placeOf(place, blob.digest), to)),
+  };
+  const root = await scratch(t);
+  const means = { store: createBlobStore(root, clock), registry: registry as RegistryPort, progress: () => {} };
+  const digest = valueOf(await pullDocuments(means, { repository: 'localhost/a', reference: 'v1' }, async () => []));
+  const pulled = valueOf(await heldPackage(root, digest)) ?? assert.fail('it is not held');
+  assert.deepEqual([digest, valueOf(contentsOf(pulled))], [subject.digest, valueOf(contentsOf(held))]);
+  const { verified, ignored } = valueOf(await verifySignatures({} as TrustPolicy, pulled));
+  assert.deepEqual([verified.length, ignored], [1, []]);
 });
 
 test('a document that changed on disk is noticed, and a package stays only while its release does', async (t) => {

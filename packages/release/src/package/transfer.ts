@@ -11,7 +11,11 @@ import {
   type OciDescriptor,
   ociManifest,
   PACKAGE_LIMITS,
+  PLAIN_CONFIG,
+  PLAIN_LAYER,
   readLayout,
+  withPlainType,
+  withRealType,
 } from './manifest.ts';
 import type { BlobStore } from './store.ts';
 
@@ -88,12 +92,29 @@ async function referrersOf(registry: RegistryPort, subject: Digest): Promise<Out
     const read = bytes.ok ? ociManifest.safeParse(jsonOf(bytes.value)).data : undefined;
     const [layer, ...more] = read?.subject?.digest === subject ? read.layers : [];
     if (layer === undefined || more.length > 0 || layer.size > PACKAGE_LIMITS.documentBytes) continue;
-    found.push({ ...layer, mediaType: read?.artifactType ?? layer.mediaType });
+    const document = withRealType(layer);
+    found.push({ ...document, mediaType: read?.artifactType ?? document.mediaType });
   }
   return ok(found);
 }
 
 const EMPTY = Buffer.from('{}');
+const EMPTY_CONFIG = descriptorOf('application/vnd.oci.empty.v1+json', EMPTY);
+
+/** Other tools find a referrer by its `artifactType`, so it is left out only for a registry that refuses the type. */
+async function putReferrer(
+  registry: RegistryPort,
+  subject: OciDescriptor,
+  layer: OciDescriptor,
+): Promise<Outcome<void>> {
+  const put = (about: object): Promise<Outcome<void>> => {
+    const bytes = Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, subject, ...about }));
+    return registry.putManifest(digestBytes(bytes), bytes);
+  };
+  const typed = await put({ artifactType: layer.mediaType, config: EMPTY_CONFIG, layers: [layer] });
+  if (typed.ok || !typed.refusal.reason.includes('unknown media type')) return typed;
+  return put({ config: { ...EMPTY_CONFIG, mediaType: PLAIN_CONFIG }, layers: [withPlainType(layer, PLAIN_LAYER)] });
+}
 
 /** The tag is set last, so whoever resolves it finds the signatures too. */
 export async function pushPackage(
@@ -104,17 +125,12 @@ export async function pushPackage(
   const { store, registry } = means;
   const place = await store.open(digest);
   for (const bytes of [EMPTY, ...referrers.map((one) => one.bytes)]) await store.put(place, bytes);
-  const config = descriptorOf('application/vnd.oci.empty.v1+json', EMPTY);
   const attached = referrers.map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
-  const blobs = [...documentsOf(layout), ...layout.artifacts, config, ...attached];
+  const blobs = [...documentsOf(layout), ...layout.artifacts, EMPTY_CONFIG, ...attached];
   const subject = descriptorOf(OCI_MANIFEST, manifest);
-  const referring = attached.map((layer) => {
-    const about = { artifactType: layer.mediaType, config, layers: [layer], subject };
-    return Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, ...about }));
-  });
   let done = await moveBlobs(means, 'upload', place, blobs);
-  for (const bytes of [manifest, ...referring])
-    if (done.ok) done = await registry.putManifest(digestBytes(bytes), bytes);
+  if (done.ok) done = await registry.putManifest(digest, manifest);
+  for (const layer of attached) if (done.ok) done = await putReferrer(registry, subject, layer);
   if (done.ok && tag !== null) done = await registry.putManifest(tag, manifest);
   if (done.ok) await store.usedBy(digest, 'push');
   return done;
