@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { targetName } from './arguments.ts';
 import type * as Commands from './commands/secret.ts';
 import type { Environment } from './edge/environment.ts';
+import { ENV_FORMATS } from './env-file/names.ts';
 import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 
 const EXAMPLES = `
@@ -10,6 +11,7 @@ Examples:
   idunn secret set shop DATABASE_URL              asks for the value without showing it
   idunn secret set shop tls.key < key.pem
   idunn secret import shop .env
+  dokku config:export shop | idunn secret import shop --format dokku
   idunn secret rotate shop SESSION_KEY --generate`;
 
 const commands = (): Promise<typeof Commands> => import('./commands/secret.ts');
@@ -59,9 +61,12 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     .description('store every variable of an env file')
     .argument('<target>', 'a target', targetName)
     .argument('[file]', 'the env file; - is standard input', '-')
+    .addOption(new Option('--format <tool>', 'read the file as this tool does').choices(ENV_FORMATS))
+    .option('--allow-empty', 'let an empty value replace a stored one')
     .addOption(reason)
     .action(async (target: string, file: string, _options, command: Command) => {
-      finish(await (await commands()).importSecrets(environment, target, file, command.optsWithGlobals()));
+      const { importSecrets } = await import('./commands/secret-import.ts');
+      finish(await importSecrets(environment, target, file, command.optsWithGlobals()));
     });
   secret
     .command('list')

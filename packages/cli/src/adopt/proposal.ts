@@ -101,8 +101,10 @@ function whatIsUntold({ service, moved }: Seen, told: string): Answer<never> | n
 /** The unit's own variables, then those that it leaves at a default that must change, then the build's. */
 function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
   const { service, moved, facts, directory } = seen;
-  const own = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate }]): Variable => {
+  const own = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate, unread }]): Variable => {
     const why = `set by ${file ?? service.unit.name}`;
+    // As a secret without a value it stops the adoption until the user has set it.
+    if (unread !== undefined) return { name, value: '', why: `${why}; ${unread}`, isSecret: true };
     const filled = withSlots(value, name, moved);
     if (filled !== value) return { name, value: filled, why };
     if (value !== '' && (isPrivate || looksSecret(name, value))) return { name, value: '', why, isSecret: true };

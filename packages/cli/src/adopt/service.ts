@@ -17,6 +17,8 @@ export interface Listen {
 
 export interface Setting {
   readonly value: string;
+  /** Why the file's value is not known. `value` is empty then. */
+  readonly unread?: string;
   /** The environment file that sets it; `null`: the unit or the program's start script does. */
   readonly file: string | null;
   /** That file is not for every user to read. */

@@ -1,30 +1,20 @@
 import { randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { resolve } from 'node:path';
 import type { Answer, DeployKey, SecretChanges } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import { newDeployKey } from '../deploy-key.ts';
 import type { Environment } from '../edge/environment.ts';
-import { type HiddenPrompt, readUpTo } from '../edge/secret-input.ts';
-import { parseEnvFile } from '../env-file.ts';
+import type { HiddenPrompt } from '../edge/secret-input.ts';
 import { nextSteps, renderChanges, renderDeployKey, renderSecrets } from '../render/secrets.ts';
 import { plural } from '../render/words.ts';
 import { plain } from './authorize.ts';
 import type { OperationOptions } from './restart.ts';
 import { run } from './submit.ts';
 
-const ENV_FILE_LIMIT_BYTES = 1_048_576;
 const GENERATED_BYTES = 32;
-const FAULTS_SHOWN = 10;
-/** A line that came after the prompt had ended would go to the shell, and into its history (F30). */
-const ENV_FILE_PROMPT: HiddenPrompt = {
-  text: 'Paste or type the env file (hidden), then press Enter and Ctrl-D: ',
-  endsWith: 'ctrl-d',
-};
 
-interface ChangeOptions extends CommonOptions {
+export interface ChangeOptions extends CommonOptions {
   readonly reason?: string;
 }
 
@@ -42,11 +32,11 @@ export async function inFleet(
   return opened.ok ? act(opened.value) : refuse(environment, options.json ?? false, opened.refusal);
 }
 
-const why = ({ reason }: ChangeOptions): { reason?: string } => (reason === undefined ? {} : { reason });
+export const why = ({ reason }: ChangeOptions): { reason?: string } => (reason === undefined ? {} : { reason });
 
-const invalid = (reason: string): Outcome<never> => refused(refusal('secret-input-invalid', reason));
+export const invalid = (reason: string): Outcome<never> => refused(refusal('secret-input-invalid', reason));
 
-const tooLarge = (name: string): Outcome<never> =>
+export const tooLarge = (name: string): Outcome<never> =>
   refused(refusal('secret-too-large', `The value of ${name} has more than ${SECRET_LIMIT_BYTES} bytes.`));
 
 export async function valueOf(environment: Environment, name: string, options: ValueOptions): Promise<Outcome<Buffer>> {
@@ -136,39 +126,6 @@ export const rotateSecretKey = (environment: Environment, options: ChangeOptions
       `A new key encrypts ${plural(reencrypted, 'secret')}. Back up secrets.key of the state directory again.`,
     ]),
   );
-
-/** `idunn secret import TARGET [FILE]`: all of an env file, or nothing. */
-export const importSecrets = (
-  environment: Environment,
-  target: string,
-  file: string,
-  options: ChangeOptions,
-): Promise<number> =>
-  inFleet(environment, options, async (context) => {
-    const secrets = await readEnvFile(environment, file);
-    if (!secrets.ok) return refuse(environment, context.json, secrets.refusal);
-    return show(context, context.client.setSecrets(target, { secrets: secrets.value, ...why(options) }), withNextSteps);
-  });
-
-async function readEnvFile(
-  environment: Environment,
-  file: string,
-): Promise<Outcome<{ name: string; value: string }[]>> {
-  const named = file === '-' ? 'Standard input' : file;
-  const bytes =
-    file === '-'
-      ? await environment.secretInput?.(ENV_FILE_PROMPT, ENV_FILE_LIMIT_BYTES)
-      : await readUpTo(createReadStream(resolve(environment.directory, file)), ENV_FILE_LIMIT_BYTES);
-  if (bytes && bytes.length > ENV_FILE_LIMIT_BYTES)
-    return invalid(`${named} has more than ${ENV_FILE_LIMIT_BYTES} bytes.`);
-  const parsed = parseEnvFile(bytes ?? Buffer.alloc(0));
-  if ('faults' in parsed) return invalid(`${named}, ${parsed.faults.slice(0, FAULTS_SHOWN).join('; ')}.`);
-  const values = [...parsed.values];
-  if (values.length === 0) return invalid(`${named} has no NAME=VALUE line.`);
-  const large = values.find(([, value]) => Buffer.byteLength(value) > SECRET_LIMIT_BYTES);
-  if (large !== undefined) return tooLarge(large[0]);
-  return ok(values.map(([name, value]) => ({ name, value: Buffer.from(value).toString('base64') })));
-}
 
 /** `idunn secret list [TARGET]`. */
 export const listSecrets = (

@@ -47,10 +47,13 @@ export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
       : [`Dependents keep the old value. Once ${target} has the new one, run idunn restart ${dependents.join(' ')}.`]),
   ]);
 
-/** What is left to do before a program has the new values. */
-export function nextSteps({ target, changes }: SecretChanges): string[] {
+/** What is left to do before a program has the new values. `variables`: the name that an env file gave to each. */
+export function nextSteps({ target, changes }: SecretChanges, variables?: ReadonlyMap<string, string>): string[] {
   const unbound = changes.filter(({ bound }) => !bound).map(({ name }) => name);
-  const lines = unbound.map((name) => `  ${name.toUpperCase().replaceAll(/\W/g, '_')} = { secret = "${name}" }`);
+  const lines = unbound.map((name) => {
+    const variable = variables?.get(name) ?? name.toUpperCase();
+    return `  ${variable.replaceAll(/\W/g, '_')} = { secret = "${name}" }`;
+  });
   const isStale = changes.some(({ change, inUse }) => inUse && change !== 'unchanged');
   const waits = changes.some(({ change, bound, inUse }) => bound && !inUse && change !== 'unchanged');
   return [

@@ -131,7 +131,7 @@ export function redactorOf(secrets: readonly SecretValue[]): Redactor {
   const values: { name: string; value: string }[] = [];
   for (const { name, bytes } of secrets) {
     const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
-    for (const text of textsOf(bytes.toString(encoding))) {
+    for (const text of textsOf(bytes.toString(encoding), name)) {
       values.push({ name, value: Buffer.from(text, encoding).toString('latin1') });
     }
   }

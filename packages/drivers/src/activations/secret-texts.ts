@@ -1,13 +1,19 @@
 /** Shorter values are words of every text; blotting them out would only point at them. */
 const REDACTABLE_CHARACTERS = 6;
+/** An imported env file makes secrets of its plain settings too. Hiding these words would only garble every log. */
+const COMMON_WORD = /^(?:production|development|staging|preview|localhost|127\.0\.0\.1|0\.0\.0\.0|(?:en|dis)abled)$/i;
+const PLAIN_SETTING = /(?:^|_)(?:ENV|ENVIRONMENT|LOG_LEVEL|LOG_CHANNEL|TZ|TIMEZONE|LANG|LOCALE|DRIVER|DB_CONNECTION)$/;
+const PLAIN_VALUE = /^[A-Za-z/_-]{1,32}(?:\.UTF-8)?$/;
 const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
 /** What may be printed of a secret: the whole, also percent-encoded, each line, each JSON string, a URL's password. */
-export function textsOf(secret: string): readonly string[] {
+export function textsOf(secret: string, name: string): readonly string[] {
+  if (PLAIN_SETTING.test(name) && !/KEY|PASS|SECRET|TOKEN/.test(name) && PLAIN_VALUE.test(secret.trim())) return [];
   const inUrl = encodeURIComponent(secret.trim().toWellFormed());
   const wholes = [secret, inUrl, ...stringsIn(secret), URL_PASSWORD.exec(secret)?.[1] ?? ''];
   const texts = wholes.flatMap((whole) => [whole, JSON.stringify(whole.trim()).slice(1, -1), ...whole.split('\n')]);
-  return [...new Set(texts.map((text) => text.trim()))].filter((text) => text.length >= REDACTABLE_CHARACTERS);
+  const distinct = [...new Set(texts.map((text) => text.trim()))];
+  return distinct.filter((text) => text.length >= REDACTABLE_CHARACTERS && !COMMON_WORD.test(text));
 }
 
 function stringsIn(json: string): readonly string[] {

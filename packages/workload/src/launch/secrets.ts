@@ -21,7 +21,7 @@ export class Secrets {
     if (!this.#names.has(name)) throw new IdunnError('workload-secret-unknown', `There is no secret named ${name}`);
     const value = this.#read(name);
     this.#values.set(name, value);
-    for (const text of textsOf(value)) this.#hidden.push([text, name]);
+    for (const text of textsOf(value, name)) this.#hidden.push([text, name]);
     this.#hidden.sort(([left], [right]) => right.length - left.length);
     return value;
   }

@@ -1,7 +1,7 @@
 import { readFile, readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
-import { parseEnvFile } from '../../env-file.ts';
+import { settingsIn } from '../file-settings.ts';
 import { dependentsOf, whyUnfit } from '../fitness.ts';
 import type { Properties, Service, Setting, UnitName } from '../service.ts';
 import { unsupported } from '../why.ts';
@@ -64,23 +64,23 @@ async function environmentOf(
   const settings = new Map<string, Setting>();
   const assign = (word: string): void => {
     const [, name, value = ''] = /^([A-Za-z_]\w*)=(.*)$/s.exec(word) ?? [];
-    if (name !== undefined) settings.set(name, { file: null, isPrivate: false, ...settings.get(name), value });
+    if (name === undefined) return;
+    const { file = null, isPrivate = false } = settings.get(name) ?? {};
+    settings.set(name, { value, file, isPrivate });
   };
-  const load = async (file: string): Promise<void> => {
+  const load = async (file: string, format?: 'systemd'): Promise<void> => {
     const status = await stat(file).catch(() => null);
     if (status?.isFile() !== true) return;
-    const parsed = parseEnvFile(await readFile(file));
     const isPrivate = (status.mode & 0o004) === 0;
-    // A file in a dialect of its own still says which variables are private.
-    const names = [...(await readFile(file, 'utf8')).matchAll(/^\s*(\w+)\s*=/gm)].map(([, name = '']) => name);
-    const values = 'values' in parsed ? parsed.values : names.map((name) => [name, ''] as const);
-    for (const [name, value] of values) if (/^\w+$/.test(name)) settings.set(name, { value, file, isPrivate });
+    for (const [name, setting] of settingsIn(await readFile(file), format)) {
+      settings.set(name, { ...setting, file, isPrivate });
+    }
   };
   await load(join(directory, '.env'));
   for (const word of Environment.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? []) {
     assign(word.startsWith('"') ? word.slice(1, -1).replaceAll(/\\(.)/g, '$1') : word);
   }
-  for (const [, file = ''] of EnvironmentFiles.matchAll(/^(.*) \(ignore_errors=\w+\)$/gm)) await load(file);
+  for (const [, file = ''] of EnvironmentFiles.matchAll(/^(.*) \(ignore_errors=\w+\)$/gm)) await load(file, 'systemd');
   for (const word of environ.split('\0')) assign(word);
   return new Map([...settings].filter(([name]) => !NOT_ITS_OWN.test(name)));
 }

@@ -1,0 +1,91 @@
+import { SECRET_NAME } from '@idunn/kernel/text';
+import { ENV_FORMATS, type EnvFormat } from './names.ts';
+import { type EnvEntry, type EnvFault, parseEnvFile } from './parse.ts';
+
+const LINES_SHOWN = 10;
+const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
+/** What a shell, Compose, Coolify, 1Password, dotenvx or SOPS would replace. */
+const REFERENCE = /\$\{|\$\(|^\$[A-Za-z_]\w*$|^\{\{.+\}\}$|^op:\/\/|^encrypted:|^ENC\[/;
+
+export interface ImportedSecret extends EnvEntry {
+  /** The name under which it is stored. */
+  readonly secret: string;
+}
+
+export interface EnvImport {
+  readonly secrets: readonly ImportedSecret[];
+  readonly faults: readonly EnvFault[];
+  /** What the user should check. A note names lines and variables, and no value (F30). */
+  readonly notes: readonly string[];
+}
+
+export interface ImportOptions {
+  readonly format?: EnvFormat;
+  readonly allowEmpty?: boolean;
+}
+
+/** What to store of an env file. `stored` names the secrets that have a value. The last of two assignments wins. */
+export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, options: ImportOptions): EnvImport {
+  const file = parseEnvFile(bytes, options.format);
+  const last = new Map(file.entries.map((entry) => [entry.name, entry]));
+  // As `idunn env set --secret` names the secret of a variable that begins with an underscore.
+  const all = [...last.values()].map((one) => ({ ...one, secret: one.name.replace(/^_/, 'env._') }));
+  const misnamed = all.filter(({ secret }) => !SECRET_NAME.test(secret));
+  const why = 'the name of a secret has up to 100 characters, and does not end in .draft';
+  const faults = [...file.faults, ...misnamed.map(({ line }) => ({ line, why }))];
+  if (faults.length > 0) return { secrets: [], faults, notes: [] };
+  const whyLeftOut = ({ secret, value }: ImportedSecret): string | null => {
+    if (value === '[SENSITIVE]') return 'is a placeholder for a sensitive value, and was not stored';
+    if (value.trim() !== '' || options.allowEmpty === true) return null;
+    if (stored.has(secret)) return 'is empty, so the stored value stays; --allow-empty replaces it';
+    return file.format === 'vercel' ? 'is empty, as Vercel leaves a sensitive value, and was not stored' : null;
+  };
+  const remarks = (one: ImportedSecret): (string | false)[] => [
+    one.value.trim() === '' && 'is empty',
+    REFERENCE.test(one.value) && 'looks like a reference or a command, and was stored as that text',
+    file.format === 'vercel' && /[\n\r]/.test(one.value) && 'got a line break for each \\n; Vercel writes both alike',
+    file.format === 'docker' && /^(["']).*\1$/.test(one.value) && 'keeps its quotes, as it does with Docker',
+    !VARIABLE_NAME.test(one.name) && 'needs another name as a variable: letters, digits and underscores',
+  ];
+  const said = ({ line, name }: EnvEntry, text: string): string => `Line ${line}: ${name} ${text}.`;
+  const replaced = file.entries.filter(({ name, value }) => last.get(name)?.value !== value);
+  const secrets = all.filter((one) => whyLeftOut(one) === null);
+  const notes = [
+    ...replaced.map((one) => said(one, `is set again in line ${last.get(one.name)?.line}, which counts`)),
+    ...all.flatMap((one) => {
+      const leftOut = whyLeftOut(one);
+      return (leftOut === null ? remarks(one) : [leftOut]).flatMap((text) => (text === false ? [] : said(one, text)));
+    }),
+    ...(file.format === null ? disagreements(bytes, secrets) : []),
+  ];
+  return { secrets, faults, notes };
+}
+
+/** The lines that have another value for a tool which can read the whole file. */
+function disagreements(bytes: Uint8Array, entries: readonly EnvEntry[]): string[] {
+  const formatsByLines = new Map<string, EnvFormat[]>();
+  // Vercel's files say what they are.
+  for (const format of ENV_FORMATS.filter((one) => one !== 'vercel')) {
+    const other = parseEnvFile(bytes, format);
+    const theirs = new Map(other.entries.map(({ line, value }) => [line, value]));
+    const lines = entries.filter(({ line, value }) => theirs.get(line) !== value).map(({ line }) => line);
+    if (other.faults.length > 0 || lines.length === 0) continue;
+    const more = lines.length > LINES_SHOWN ? ` and ${lines.length - LINES_SHOWN} more` : '';
+    const named = `${lines.length === 1 ? 'line' : 'lines'} ${lines.slice(0, LINES_SHOWN).join(', ')}${more}`;
+    formatsByLines.set(named, [...(formatsByLines.get(named) ?? []), format]);
+  }
+  return [...formatsByLines].map(
+    ([lines, formats]) =>
+      `If the file was for ${formats.map((one) => TOOLS[one] ?? one).join(' or ')}, import it again with ` +
+      `--format ${formats.join(' or ')}: that gives another value for ${lines}.`,
+  );
+}
+
+const TOOLS: Readonly<Partial<Record<EnvFormat, string>>> = {
+  compose: 'Compose',
+  docker: 'docker run --env-file',
+  dokku: 'Dokku',
+  dotenv: 'Node’s dotenv',
+  kamal: 'Kamal',
+  shell: 'a shell',
+};
