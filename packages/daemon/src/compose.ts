@@ -28,8 +28,9 @@ import { composeCertificates } from './certificates/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
+import { fullDisk } from './full-disk.ts';
 import { probeExternal } from './graph/probe.ts';
-import { type Ground, OBSERVER_TARGET } from './ground.ts';
+import { type Ground, OBSERVER_TARGET, observerStore } from './ground.ts';
 import { Agents } from './machines/agents.ts';
 import { machinePorts } from './machines/engine-ports.ts';
 import { machineParts } from './machines/parts.ts';
@@ -295,6 +296,7 @@ async function engineOver(
       trust: createTrustJudge(ground.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
       revocations: revocationFiles(ground.directories.releases, (text) => ground.log.warn({ part: 'engine' }, text)),
       probe: probeExternal,
+      fullDisk: () => fullDisk([...Object.values(ground.directories), observerStore(ground.directories)]),
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {

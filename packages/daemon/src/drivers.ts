@@ -76,7 +76,7 @@ import { withImages } from './containers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
-import { type Ground, OBSERVER_TARGET, observerSockets, presenceSocket } from './ground.ts';
+import { type Ground, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
@@ -240,7 +240,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
         target: OBSERVER_TARGET,
         ...observerProgram.value,
         interpreter: process.execPath,
-        args: ['--store', join(directories.state, 'observer'), '--sockets', sockets],
+        args: ['--store', observerStore(directories), '--sockets', sockets],
         environment: { ...SMALL_HEAP, NODE_OPTIONS: '--max-semi-space-size=1' },
       },
     ],

@@ -39,6 +39,7 @@ import { checkSocketPath } from './sockets.ts';
 /** The target that correlates all others; its name is taken in every fleet. */
 export const OBSERVER_TARGET = 'observer';
 
+export const observerStore = ({ state }: Directories): string => join(state, 'observer');
 export const observerSockets = ({ runtime }: Directories): string => join(runtime, 'observer');
 export const presenceSocket = (directories: Directories): string => join(observerSockets(directories), 'presence.sock');
 

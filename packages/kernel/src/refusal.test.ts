@@ -25,3 +25,10 @@ test('a code is known by its own name only', () => {
   assert.ok(isCode('store-full'));
   for (const text of ['', 'toString', '__proto__', 'store-fullish']) assert.ok(!isCode(text));
 });
+
+test('a full disk gets its own remedy under any code', () => {
+  for (const said of ['ENOSPC: no space left on device, write', 'EDQUOT: quota exceeded', 'database or disk is full']) {
+    assert.match(refusal('files-unusable', said).remedy, /^Free space/);
+  }
+  assert.doesNotMatch(refusal('files-unusable', 'EACCES: permission denied').remedy, /Free space/);
+});

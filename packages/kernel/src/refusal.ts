@@ -13,12 +13,15 @@ export interface Refusal {
   readonly detail?: Json;
 }
 
+/** How the system and SQLite report a full disk. Any write can meet one, under any code. */
+const NO_ROOM = /\bE(?:NOSPC|DQUOT)\b|no space left on device|database or disk is full/i;
+
 /** Builds a refusal; the remedy is the catalogue's unless a more exact one is at hand. */
 export function refusal(code: Code, reason: string, more: { remedy?: string; detail?: Json } = {}): Refusal {
   return {
     code,
     reason,
-    remedy: more.remedy ?? catalogue[code].remedy,
+    remedy: more.remedy ?? catalogue[NO_ROOM.test(reason) ? 'disk-full' : code].remedy,
     ...(more.detail === undefined ? {} : { detail: more.detail }),
   };
 }

@@ -1,7 +1,7 @@
-import { moment, ok, StoreFault } from '@idunn/kernel';
+import { catalogue, moment, ok, StoreFault } from '@idunn/kernel';
 import { awaitMachine } from '../decisions/machine/silence.ts';
 import type { Concern } from '../decisions/restart/restart-steps.ts';
-import type { Act, Persist, Wait } from '../decisions/steps/decision.ts';
+import { type Act, type Persist, type Wait, wait } from '../decisions/steps/decision.ts';
 import type { DeployEvidence } from '../decisions/steps/evidence.ts';
 import { hiddenBy, type IncidentCode } from '../model/incident-code.ts';
 import { machineFor } from '../ports/engine-ports.ts';
@@ -194,6 +194,11 @@ export class TargetActor {
     this.#core.fault(fault, this.target);
     const told = fault instanceof Error ? fault.message : String(fault);
     this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', told);
+    if (fault instanceof StoreFault && fault.code === 'store-full') {
+      // Otherwise a command would go on showing what it waited for before.
+      const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
+      for (const run of this.runs.values()) this.#teller.waits(run, forRoom, moment(this.#core.ports.clock));
+    }
     this.#report();
     this.#stale = true;
     this.#awake = false;
@@ -260,7 +265,7 @@ export class TargetActor {
     this.#teller.reached(run, decision, evidence.now);
     switch (decision.kind) {
       case 'persist':
-        return this.#persist(run, decision, evidence);
+        return this.#persist(run, this.#core.disks?.explainFailure(decision) ?? decision, evidence);
       case 'act':
         return this.#act(run, decision);
       case 'wait':
@@ -340,7 +345,7 @@ export class TargetActor {
   }
 
   #wait(run: TransactionRun, decision: Wait): void {
-    this.#teller.waits(run, decision, moment(this.#core.ports.clock));
+    this.#teller.waits(run, this.#core.disks?.explainWait(decision) ?? decision, moment(this.#core.ports.clock));
     run.clearTimer();
     const due = [decision.wakeAtMs, decision.untilMs].filter((atMs) => atMs !== null);
     if (due.length === 0) return;

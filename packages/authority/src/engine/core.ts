@@ -7,6 +7,7 @@ import type { GraphEvidence } from '../model/graph-evidence.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { EngineEvent } from './api.ts';
+import type { DiskWatch } from './disk-watch.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
@@ -22,6 +23,8 @@ export interface EngineCore {
   readonly library: Library;
   readonly reader: ReaderContext;
   readonly incidents: IncidentBook;
+  /** Without it, no disk is looked at. */
+  readonly disks?: DiskWatch;
   readonly stopped: boolean;
   readonly decide: typeof decide;
   readonly decideContinuity: typeof decideContinuity;

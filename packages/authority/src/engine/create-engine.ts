@@ -22,6 +22,7 @@ import type {
 import { BatchBook } from './batch-book.ts';
 import { Collections } from './collect.ts';
 import type { EngineCore } from './core.ts';
+import { DiskWatch } from './disk-watch.ts';
 import { GraphBook } from './graph-book.ts';
 import { inSlices } from './in-slices.ts';
 import { type Causes, IncidentBook } from './incident-book.ts';
@@ -93,6 +94,10 @@ export function createEngine(
       (fault) => core.fault(fault, 'incidents'),
       options.notifies ?? false,
     ),
+    disks: new DiskWatch(ports, () => {
+      links.look();
+      for (const actor of actors.values()) actor.wake();
+    }),
     reader: { ports, options, journal, linkDown: () => subscriptions.linkDown, standing: () => verdicts.standing() },
     get stopped() {
       return stopped;
@@ -243,6 +248,7 @@ export function createEngine(
       for (const { actor } of found) sites.lookAt(actor);
       const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
+      core.disks?.start();
       verdicts.start();
       batches.start();
       for (const one of ports.otherMachines?.() ?? []) machineChanged(one, [], machines.named(one)?.isHeard ?? false);
@@ -341,6 +347,7 @@ export function createEngine(
       sites.stop();
       unrecorded.stop();
       links.stop();
+      core.disks?.stop();
       verdicts.stop();
       await Promise.all([stops.stop(), jobs.stop(), batches.stop()]);
       await Promise.all([core.incidents.stop(), ...[...actors.values()].map((actor) => actor.settled())]);

@@ -81,6 +81,7 @@ export class EffectRunner {
       const waits = hearing?.name === fault.machine && hearing.standing !== 'destroyed';
       if (!waits) outcome = refused(refusal('agent-silent', `${fault.message}.`));
     }
+    if (outcome?.ok === false && ports.fullDisk !== undefined) await core.disks?.look();
     if (core.stopped || this.#running.get(key) !== begun) return;
     this.#running.delete(key);
     if (outcome === null) return core.machines?.of(target)?.missed();

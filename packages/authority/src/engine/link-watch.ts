@@ -36,7 +36,12 @@ export class LinkWatch {
         this.look();
       });
     }
-    for (const link of Object.values(this.#core.ports.links ?? {})) link.onStanding(() => this.look());
+    for (const link of Object.values(this.#core.ports.links ?? {})) {
+      link.onStanding(() => {
+        if (link.standing().kind === 'down') void this.#core.disks?.look();
+        this.look();
+      });
+    }
     this.look();
   }
 
@@ -51,6 +56,13 @@ export class LinkWatch {
       if (standing?.kind === 'trying' || (isObserver && this.#cancelGrace !== null)) unsure.add(LOST[helper]);
       else if (standing?.kind === 'down' && (!isObserver || this.#observed()))
         causes.set(LOST[helper], standing.because);
+    }
+    const full = this.#core.disks?.full ?? null;
+    if (full !== null) {
+      // A program ends when it cannot write its records. A restart would not help, so the disk is the incident.
+      const lost = Object.entries(LOST).filter(([, code]) => causes.delete(code));
+      for (const [, code] of lost) unsure.add(code);
+      causes.set('disk-full', [full, ...lost.map(([helper]) => `the ${helper} does not answer`)].join('; '));
     }
     this.#core.incidents.report(WHOLE_FLEET, causes, 'links', unsure);
   }

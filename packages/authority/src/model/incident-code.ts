@@ -13,6 +13,7 @@ export const INCIDENT_CODES = [
   'certificate-order-failed',
   'claim-unreadable',
   'continuity-held',
+  'disk-full',
   'engine-fault',
   'exchange-faults-repeated',
   'file-server-unreachable',

@@ -65,6 +65,8 @@ export interface FleetPorts {
   readonly freeze: FreezePort;
   /** Looks at a provider outside the fleet once: why it is not healthy, or `null`. Without it, none is. */
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
+  /** A directory of the fleet whose disk is full, or `null`. Without it, no disk is looked at. */
+  readonly fullDisk?: (() => Promise<string | null>) | undefined;
   /** Without it, no target has a policy. */
   readonly policies?: PolicyPort | undefined;
   /** Without it, a policy's `[trust]` is not looked at. */
@@ -102,6 +104,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     freeze,
     home,
     probe,
+    fullDisk: ports.fullDisk,
     policies,
     trust,
     revocations,

@@ -459,6 +459,12 @@ export const authorityErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'disk-full': {
+    reason: 'A disk that Idunn writes to is full.',
+    remedy: 'Free space on the full disk; idunn doctor shows the free space of each.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'store-fault': {
     reason: 'Idunn cannot read or write the record store, and takes no action until it can.',
     remedy: 'Run idunn doctor; make room on the disk of the state directory or restore the store.',
