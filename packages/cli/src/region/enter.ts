@@ -79,8 +79,18 @@ function enter(
   return show(context, context.client.askRegion(request), (joined) => [
     `Tested the bucket: ${joined.tested.writers} writers raced ${joined.tested.rounds} times, one winner each time.`,
     `${joined.machine} is a member of the region ${joined.name}, at ${joined.address}. See [region] in ${joined.file}.`,
+    ...cautionsAbout(joined.bucket),
     ...next(joined),
   ]);
+}
+
+/** What the race test cannot find out from one machine. */
+export function cautionsAbout(bucket: string): readonly string[] {
+  if (!/^(?:https:\/\/)?(?:[^/]+\.)?(?:t3\.storage(?:api)?|storage\.tigris)\.dev(?:[:/?]|$)/.test(bucket)) return [];
+  return [
+    'Warning: at Tigris the bucket must be Single-region or Multi-region, and Idunn cannot check that.',
+    'In a Global or Dual-region bucket, machines in different places can both take a service and write.',
+  ];
 }
 
 /** The daemon does the work, so one is started where none runs. */

@@ -6,6 +6,7 @@ import { renderRegion } from '../render/region.ts';
 import { styleOf } from '../render/style.ts';
 import { run } from '../run.ts';
 import { type CannedHandler, refuseWith, type Stage, stage } from '../testing/stage.ts';
+import { cautionsAbout } from './enter.ts';
 
 const NOW_MS = Date.parse('2026-11-30T12:06:00Z');
 
@@ -190,4 +191,10 @@ test('status says who waits for a silent machine, what to type, and what may be 
     '  forum  web1  unknown  copied 0.3 s ago  warm copy on web2',
     `${' '.repeat(24)}may be lost: writes on web3 from 12:04:59 UTC until 12:05:02 UTC, when it was seen off`,
   ]);
+});
+
+test('a bucket at Tigris gets a warning, because the race test cannot see its kind', () => {
+  const tigris = ['https://t3.storage.dev/shop', 'shop.t3.storage.dev', 'https://fly.storage.tigris.dev/shop'];
+  for (const url of tigris) assert.match(cautionsAbout(url).join(' '), /Single-region or Multi-region/);
+  assert.deepEqual(cautionsAbout('https://s3.example.org/t3.storage.dev'), []);
 });

@@ -49,3 +49,13 @@ test('only what an old enough full piece or a merged one makes needless is delet
   const left = all.filter((piece) => !thinning(all, 1e15, 0).needless.includes(piece));
   assert.equal(said(newestChain(left)), '0-4 4-5');
 });
+
+test('a week of writes without a pause is listed in three pages, as the guide’s costs assume', () => {
+  const [weekMs, everyMs] = [7 * 86_400_000, 500];
+  // Thinning has merged the older ones many times; a piece each 30 s stands for them.
+  const times: number[] = [];
+  for (let atMs = 0; atMs < weekMs; atMs += atMs < weekMs - 180_000 ? 30_000 : everyMs) times.push(atMs);
+  const all = times.map((timeMs, from) => ({ from, to: from + 1, timeMs }));
+  const merged = thinning(all, weekMs, weekMs).runs.reduce((sum, run) => sum + run.length - 1, 0);
+  assert.equal(Math.ceil((all.length - merged) / 1_000), 3);
+});

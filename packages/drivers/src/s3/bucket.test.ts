@@ -189,6 +189,7 @@ describe('the S3 driver, over a real MinIO', { skip: NO_MINIO, timeout: 120_000 
         new RegExp(`^bucket-unfit: .*\\(${header}\\)`, 'i'),
       );
     }
+    // Google's store ignores If-Match as above; Backblaze B2 answers like this.
     const lacking = await behind(t, async ({ headers, pass }) =>
       'if-match' in headers ? s3Error(501, 'NotImplemented') : pass(),
     );

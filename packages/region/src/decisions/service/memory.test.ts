@@ -31,3 +31,9 @@ test('after a flush or a start of the copying that failed, the copying is starte
   assert.equal(afterFailure(aMemory(), { kind: 'finish', mark }, why).sent, null);
   assert.equal(afterFailure(aMemory(), { kind: 'send', stamp: 1, source: null, release: RELEASE }, why).sent, null);
 });
+
+test('a take that R2 refuses for a second after the release comes well before the old home takes it back', () => {
+  let atMs = 0;
+  for (let count = 1; atMs < 1_000; count++) atMs += restMs('write-claim', count);
+  assert.ok(atMs <= 1_200, `${atMs}`);
+});

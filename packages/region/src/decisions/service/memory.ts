@@ -111,6 +111,8 @@ export function afterFailure(before: ServiceMemory, action: ServiceAction, why: 
 /** How long an action rests after its `count`th failure in a row. A flush that failed has cost the clients a pause. */
 export function restMs(kind: ActionKind, count: number): number {
   if (kind === 'finish') return Math.min(10_000 * 2 ** (count - 1), 600_000);
+  // R2 refuses a take until a second after the release, and the old home takes the claim back after two.
+  if (kind === 'write-claim' && count <= 10) return Math.min(50 * 2 ** (count - 1), 200);
   if (kind === 'write-claim' || kind === 'record' || kind === 'leave') return Math.min(50 * 2 ** (count - 1), 1_000);
   return Math.min(500 * 2 ** (count - 1), 30_000);
 }

@@ -10,6 +10,8 @@ import { announceChange, changeRecord } from '../change.ts';
 import { attemptWrite, openRecord, type RecordWrite, readRecord } from '../write.ts';
 
 export const BEAT_EVERY_MS = 5_000;
+/** R2 refuses a second write of a key within a second. */
+const LEAST_GAP_MS = 1_100;
 const RETRY_MS = 500;
 const REFUSED_RETRY_MS = 2_000;
 /** Two accepted beats that are further apart leave a gap. */
@@ -72,6 +74,8 @@ export class Beater {
     this.#last ??= await this.#readLast();
     if (this.#last === null || this.displaced !== null) return RETRY_MS;
 
+    const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + LEAST_GAP_MS - this.#ports.clock.monotonicMs();
+    if (earlyMs > 0) await new Promise<void>((resolve) => this.#ports.timers.after(earlyMs, resolve));
     const isRepeat = this.#pending !== null;
     const write = this.#pending ?? (await this.#compose(this.#last.version, this.#last.number + 1, asked));
     const result = await attemptWrite(this.#ports.bucket, write);

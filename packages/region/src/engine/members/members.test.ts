@@ -65,6 +65,7 @@ test('beats whose answers are lost, or which land late, displace nobody', async 
 
 test("a restarted daemon goes on, also when its predecessor's last beat lands after it has read", async () => {
   const { bench, web1, one } = await two();
+  await bench.pass(1_000);
   bench.bucket.mishaps.set('beats/web1', ['late', 'late']);
   await one.members.beatNow();
   one.stop();
@@ -156,4 +157,22 @@ test('a daemon replaces an own beat that it cannot read', async () => {
   one.stop();
   bench.bucket.objects.set('beats/web1', { bytes: Buffer.from('{"schema":"idunn.beat/v2"}'), version: 'newer' });
   assert.equal((await bench.start(web1)).members.standing(), 'present');
+});
+
+test('urgent beats keep to one write a second for a key, as R2 demands, and the pace returns', async () => {
+  const { bench, one } = await two();
+  await bench.pass(2_000);
+  const [written, refused]: [number[], number[]] = [[], []];
+  bench.bucket.throttles = (key) => {
+    if (key !== 'beats/web1') return false;
+    const nowMs = bench.time.clock.monotonicMs();
+    const isEarly = nowMs - (written.at(-1) ?? Number.NEGATIVE_INFINITY) < 1_000;
+    (isEarly ? refused : written).push(nowMs);
+    return isEarly;
+  };
+  void one.members.beatNow();
+  await bench.pass(300);
+  void one.members.beatNow();
+  await bench.pass(60_000);
+  assert.deepEqual([written.length, refused.length], [13, 0]);
 });

@@ -31,6 +31,8 @@ export class MemoryBucket implements Bucket {
   readonly requests: string[] = [];
   /** For the next writes of a key, in order. */
   readonly mishaps = new Map<string, Mishap[]>();
+  /** Answers whether the store refuses this write for its rate. */
+  throttles: (key: string) => boolean = () => false;
   #late: (() => unknown)[] = [];
   #versions = 0;
 
@@ -42,6 +44,7 @@ export class MemoryBucket implements Bucket {
 
   async put(key: string, bytes: Uint8Array, condition: Condition): Promise<PutAnswer> {
     this.requests.push(`put ${key}`);
+    if (this.throttles(key)) return { kind: 'unknown', because: '429' };
     const land = (): PutAnswer => {
       if (this.objects.get(key)?.version !== ('version' in condition ? condition.version : undefined)) {
         return { kind: 'refused' };
