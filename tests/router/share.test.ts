@@ -187,6 +187,8 @@ test('a WebSocket counts against a side that is the first to end it, and with an
     service.on('error', () => undefined).resume();
     service.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
     await once(client, 'data');
+    // The first one outlives the window in which it opened.
+    if (index === 0) await share({ window: 'later' });
     end(service, client);
     await eventually(
       'the router has seen that',

@@ -5,6 +5,12 @@ import type { FleetPorts } from '../ports/engine-ports.ts';
 const LOOK_EVERY_MS = 10_000;
 const { remedy: FREE_SPACE } = catalogue['disk-full'];
 
+/** The observer ends when it cannot write its records, and a restart does not help. Other remedies may still apply. */
+const withFreeSpace = (remedy: string): string =>
+  [FREE_SPACE, catalogue['observer-unreachable'].remedy].includes(remedy)
+    ? FREE_SPACE
+    : `${FREE_SPACE} Apart from that: ${remedy}`;
+
 /**
  * A full disk makes any of Idunn's programs fail in a way of its own. So the engine looks at the disks whenever
  * something fails, and names the cause beside the symptom. No decision depends on it.
@@ -13,6 +19,7 @@ export class DiskWatch {
   readonly #ports: Pick<FleetPorts, 'fullDisk' | 'timers'>;
   readonly #changed: () => void;
   #full: string | null = null;
+  #looking: Promise<void> | null = null;
   #cancel: (() => void) | null = null;
 
   constructor(ports: Pick<FleetPorts, 'fullDisk' | 'timers'>, changed: () => void) {
@@ -35,7 +42,15 @@ export class DiskWatch {
     this.#cancel?.();
   }
 
-  async look(): Promise<void> {
+  /** One look at a time, so that a disk that hangs takes only one of the process's threads. */
+  look(): Promise<void> {
+    this.#looking ??= this.#look().finally(() => {
+      this.#looking = null;
+    });
+    return this.#looking;
+  }
+
+  async #look(): Promise<void> {
     const full = (await this.#ports.fullDisk?.()) ?? null;
     if (full === this.#full) return;
     this.#full = full;
@@ -46,12 +61,7 @@ export class DiskWatch {
   #explain(why: Refusal): Refusal {
     const { full } = this;
     if (full === null || why.reason.includes(full)) return why;
-    const isOnlyCause = catalogue[why.code].blame === 'system' || why.remedy === FREE_SPACE;
-    return {
-      ...why,
-      reason: `${why.reason} Meanwhile ${full}.`,
-      remedy: isOnlyCause ? FREE_SPACE : `${FREE_SPACE} If that is not the cause: ${why.remedy}`,
-    };
+    return { ...why, reason: `${why.reason} Meanwhile ${full}.`, remedy: withFreeSpace(why.remedy) };
   }
 
   /** A transaction records why it failed at once, and may end only after space was freed. */
@@ -68,6 +78,6 @@ export class DiskWatch {
   explainWait(wait: Wait): Wait {
     const { full } = this;
     if (full === null) return wait;
-    return { ...wait, what: `${wait.what.replace(/\.$/, '')}; ${full}`, remedy: FREE_SPACE };
+    return { ...wait, what: `${wait.what.replace(/\.$/, '')}; ${full}`, remedy: withFreeSpace(wait.remedy) };
   }
 }

@@ -59,10 +59,10 @@ export class LinkWatch {
     }
     const full = this.#core.disks?.full ?? null;
     if (full !== null) {
-      // A program ends when it cannot write its records. A restart would not help, so the disk is the incident.
-      const lost = Object.entries(LOST).filter(([, code]) => causes.delete(code));
-      for (const [, code] of lost) unsure.add(code);
-      causes.set('disk-full', [full, ...lost.map(([helper]) => `the ${helper} does not answer`)].join('; '));
+      // The observer ends when it cannot write its records. A restart would not help, so the disk is the incident.
+      const isObserverLost = causes.delete(LOST.observer);
+      if (isObserverLost) unsure.add(LOST.observer);
+      causes.set('disk-full', isObserverLost ? `${full}; the observer does not answer` : full);
     }
     this.#core.incidents.report(WHOLE_FLEET, causes, 'links', unsure);
   }

@@ -9,6 +9,7 @@ const NAMES = {
     '_app/immutable/nodes/0.abcdefgh.js',
     'images/a_hu_3f2a1b9c0d1e2f3a.webp',
     '_nuxt/BxK3a_9z.js',
+    '3f2a1b9c0d1e2f3a4b5c.js',
     '_astro/index.abcdefgh.css',
     '_next/static/chunks/main.js',
     'static/js/main.3f2a1b9c.chunk.js',
@@ -19,6 +20,9 @@ const NAMES = {
     'assets/index-BxK3a_9-.js.map',
     'assets/theme-macOSBig.css',
     'assets/fix-iPhone15.js',
+    'assets/app-CSSReset.css',
+    'assets/vendor-DOMUtils.js',
+    '_next/static/constant/_buildManifest.js',
     'assets/team-McDonald.jpg',
     'widget-550e8400-e29b-41d4-a716-44665544000a.js',
     'assets/logo-v2-final.png',
@@ -39,7 +43,7 @@ const NAMES = {
     'assets/about-us.jpg',
     'assets/parseURL.js',
     'sw.js',
-    '_next/static/constant/_buildManifest.js',
+    'embed/5f8d0d55b54764421b7156c3.js',
   ],
 };
 

@@ -89,10 +89,11 @@ async function copyCarry(
 
 /** A name whose content has changed once holds no hash of it, whatever it looks like. */
 function reusedNames({ directory, manifest }: Linked, next: SiteManifest): readonly string[] {
-  const [digests, known] = [new Map(manifest.files), new Set(readFlip(directory)?.reused)];
-  return next.files
-    .filter(([path, digest]) => known.has(path) || ((digests.get(path) ?? digest) !== digest && isHashedByName(path)))
-    .map(([path]) => path);
+  const digests = new Map(manifest.files);
+  const changed = next.files.filter(
+    ([path, digest]) => (digests.get(path) ?? digest) !== digest && isHashedByName(path),
+  );
+  return [...new Set([...(readFlip(directory)?.reused ?? []), ...changed.map(([path]) => path)])];
 }
 
 function earlierAssets(before: Linked, next: SiteManifest, nowMs: number, keepMs: number): readonly EarlierAssets[] {

@@ -18,6 +18,7 @@ export interface Sharer {
   readonly candidate: Upstream | null;
   /** The candidate is there, and can take no further connection now. */
   readonly isFull: boolean;
+  readonly window: string | null;
   gives(client: number): boolean;
   count(side: ShareSide, client: number): Counted | null;
 }
@@ -93,8 +94,14 @@ export class Placement {
 
   /** A WebSocket fails after its status 101. */
   watchWebSocket(client: Detached, backend: Detached): void {
-    const counted = this.#counted;
-    if (counted !== null) watchWebSocketEnd(client, backend, (ending) => counted.revise(ending));
+    const [counted, side, share] = [this.#counted, this.#side, this.#share];
+    if (counted === null || side === null) return;
+    const { window, candidate } = share;
+    watchWebSocketEnd(client, backend, (ending) => {
+      if (share.window === window) counted.revise(ending);
+      // Its own window was judged already, so the failure counts in the present one.
+      else if (ending !== 'good' && share.candidate === candidate) share.count(side, this.#client)?.end(ending);
+    });
   }
 
   /** The router ends it in the service's place, before the head of the answer or after. */

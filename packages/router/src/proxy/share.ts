@@ -49,6 +49,10 @@ export class RouteShare implements Sharer {
     return this.#standing !== null && this.#standing.percent > 0 ? this.#standing.member : null;
   }
 
+  get window(): string | null {
+    return this.#standing?.order.window ?? null;
+  }
+
   get isFull(): boolean {
     const { candidate } = this;
     if (candidate === null || candidate.absence !== null) return candidate?.absence?.kind === 'busy';

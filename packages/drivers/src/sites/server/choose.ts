@@ -37,14 +37,15 @@ export function choose(
   const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
   if (raw === prefix) return withSlash;
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
-  if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(isNavigation(headers)) ?? notFound();
+  // Browsers and password managers take a 200 under this name to mean that the site supports the feature.
+  const mayFallBack = names[0] !== '.well-known';
+  if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(mayFallBack && isNavigation(headers)) ?? notFound();
   const path = names.join('/');
   const index = (): ChosenFile | null => within(release.tree, [...names, 'index.html'].join('/'));
   const found = raw.endsWith('/') ? index() : fileAt(release, path, nowMs);
   if (found !== null) return { kind: 'file', found };
   if (!raw.endsWith('/') && index() !== null) return withSlash;
-  // Browsers and password managers take a 200 there to mean that the site supports the feature.
-  if (names[0] === '.well-known') return notFound();
+  if (!mayFallBack) return notFound();
   return fallbackIf(isNavigation(headers) || mayWantPage(names.at(-1) ?? '', headers)) ?? notFound();
 }
 

@@ -69,13 +69,13 @@ export class Beater {
 
   /** Sends one beat, and answers the pause before the next. */
   async beat(asked: Pick<Needs, 'interpreters' | 'users'>): Promise<number> {
+    const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + LEAST_GAP_MS - this.#ports.clock.monotonicMs();
+    if (earlyMs > 0) await new Promise<void>((resolve) => this.#ports.timers.after(earlyMs, resolve));
     if (!this.#isEnrolled) this.#isEnrolled = await this.#enrol();
     if (!this.#isEnrolled) return this.refusal === null ? RETRY_MS : REFUSED_RETRY_MS;
     this.#last ??= await this.#readLast();
     if (this.#last === null || this.displaced !== null) return RETRY_MS;
 
-    const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + LEAST_GAP_MS - this.#ports.clock.monotonicMs();
-    if (earlyMs > 0) await new Promise<void>((resolve) => this.#ports.timers.after(earlyMs, resolve));
     const isRepeat = this.#pending !== null;
     const write = this.#pending ?? (await this.#compose(this.#last.version, this.#last.number + 1, asked));
     const result = await attemptWrite(this.#ports.bucket, write);
