@@ -90,6 +90,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   { path: `${drivers}/copy/copy-state.ts`, rule: 'write', because: 'copies states for rehearsals and backups' },
   { path: `${drivers}/copy/copy-tree.ts`, rule: 'write', because: 'copies files for rehearsals and backups' },
+  { path: `${drivers}/copy/copy-file.ts`, rule: 'write', because: 'copies one file with its mode and times' },
+  { path: `${drivers}/copy/sparse.ts`, rule: 'write', because: 'writes files with holes' },
   { path: `${drivers}/copy/copier.ts`, rule: 'write', because: 'answers before it ends itself' },
   { path: `${drivers}/adopt/originals.ts`, rule: 'write', because: 'copies the data of a unit that is adopted' },
   { path: `${drivers}/adopt/return-stores.ts`, rule: 'write', because: 'gives a unit its data back' },

@@ -17,6 +17,8 @@ export interface VerifiedBackup {
   readonly takenAt: string;
   readonly stateSchema: string;
   readonly epoch: number;
+  /** It holds the files of a database server that ran while they were copied. */
+  readonly unverified?: true;
 }
 
 export interface ReplaceRequest extends RestoreRequest {

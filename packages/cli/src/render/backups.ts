@@ -5,15 +5,17 @@ import { table } from './table.ts';
 import { bytes, dateTimeOf, plural, short } from './words.ts';
 
 export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
-  const { target, takenAt, file, stores, stateSchema, flaws } = backup;
-  const good = style.good(`${signsOf(style).yes} ${what}:`);
+  const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
+  const doubt = what === 'verified' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
+  const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [
-    `${good} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
+    `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
     ...table([
       ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
       ['  stores', `${printable(stores.map(({ path }) => path).join(', '))} (${bytes(backup.contentBytes)})`],
       ['  schema', printable(`${stateSchema}, under commit ${short(backup.revision)}`)],
       ...flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
+      ...warnings.map((warning) => [`  ${style.note('warning')}`, printable(warning)]),
     ]),
   ];
 }
@@ -33,6 +35,9 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
   const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
   return [
     ...(rows.length === 0 ? [none] : table([head, ...rows])),
+    ...backups
+      .filter(({ unverified }) => unverified === true)
+      .map(({ file }) => `${style.note('may not be consistent:')} ${printable(file)} holds a running server’s files`),
     ...unreadable.map(({ file, because }) => `${style.bad('unreadable:')} ${printable(`${file}: ${because}`)}`),
     schedule === null
       ? 'No backups are scheduled; state.backup_schedule in the binding does that.'

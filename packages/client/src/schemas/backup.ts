@@ -28,8 +28,14 @@ export const backup = z.object({
   stores: z.array(z.object({ id: z.string(), kind: z.string(), path: z.string() })),
   /** The first things in the state root that are missing from the backup or not copied faithfully. */
   flaws: z.array(z.string()),
+  /** What a person should know though the copy is exact, such as what would stop a restore. */
+  warnings: z.exactOptional(z.array(z.string())),
+  /** It holds the files of a database server that ran meanwhile; `flaws` names them. */
+  unverified: z.exactOptional(z.literal(true)),
   entries: z.int(),
   contentBytes: z.int(),
+  /** So many of these bytes are holes of sparse files. */
+  holeBytes: z.exactOptional(z.int()),
   digest,
 });
 

@@ -1,6 +1,6 @@
 import { stat, unlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { askedEntry, lastServed, type Requester } from '@idunn/authority';
+import { askedEntry, lastServed, onDuty, type Requester } from '@idunn/authority';
 import { type BackupFile, type BackupListing, fileNameOf, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
@@ -61,12 +61,15 @@ export class BackupKeeper {
     const file = isFile ? to : join(to ?? (await backupDirectory(settings)), fileNameOf(about));
     // It would pass for a good backup of the old schema, and in time displace those that are.
     // Nothing is awaited between this reading and the backup's turn, so a migration that begins later waits for it.
-    const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
+    const record = await readRecord(this.#ground.store, 'target', target);
+    const cut = record?.cut;
     if (cut?.whole === false) {
       const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
       return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
     }
-    const taken = await this.#drivers.backup.take({ id: ids.fresh('backup'), state, launch, file, about }, signal);
+    const isLive = record !== null && onDuty(record) !== null;
+    const request = { id: ids.fresh('backup'), state, launch, file, about, isLive };
+    const taken = await this.#drivers.backup.take(request, signal);
     if (!taken.ok) return taken;
     const { bytes, manifest } = taken.value;
     await this.#record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });

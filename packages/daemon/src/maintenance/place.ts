@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
-import { cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -22,6 +22,8 @@ export async function addMissing(from: string, to: string): Promise<string[]> {
     const [ours, theirs] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
     if (theirs === undefined) {
       await syncTree(source);
+      // A directory changes its parent only if it may be written.
+      if (ours.isDirectory()) await chmod(source, ours.mode | 0o700);
       await rename(source, place);
     } else if (ours.isDirectory() && theirs.isDirectory()) kept.push(...(await addMissing(source, place)));
     else if (!ours.isFile() || !theirs.isFile() || !readFileSync(source).equals(readFileSync(place))) kept.push(place);

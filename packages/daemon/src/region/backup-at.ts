@@ -3,7 +3,7 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import type { RegionBackup } from '@idunn/client';
 import { assembleBackup, type BackupDriver, fileNameOf } from '@idunn/drivers';
 import type { CopiesDriver } from '@idunn/drivers/copies';
-import { fetchFilesAt } from '@idunn/drivers/file-copies';
+import { type FetchedFiles, fetchFilesAt } from '@idunn/drivers/file-copies';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
@@ -40,21 +40,25 @@ export async function backUpMoment(
   }
   const [running, state] = [plan, plan.state];
   const stores: RegionBackup['stores'] = [];
+  const files: FetchedFiles[] = [];
   /** The package whose program wrote the databases then. */
   let writer: Digest | null = null;
 
-  async function fetch({ id, kind }: StateStore, work: string): Promise<Outcome<string>> {
+  async function fetch({ id, kind, path }: StateStore, work: string): Promise<Outcome<string>> {
     const file = join(work, 'database');
     const fetched =
       kind === 'files'
-        ? await fetchFilesAt(bucket, { service, id, atMs, work }, signal)
+        ? await fetchFilesAt(bucket, { service, id, path, atMs, work }, signal)
         : await copies.restoreAt(service, { store: id, atMs, file });
     if (!fetched.ok) {
       const remedy = `Name a later time, or restore a backup: idunn backup ${service} --list`;
       return fetched.refusal.code === 'copy-missing' ? refused({ ...fetched.refusal, remedy }) : fetched;
     }
     stores.push({ id, storedAt: new Date(fetched.value.storedMs).toISOString() });
-    if ('path' in fetched.value) return ok(fetched.value.path);
+    if ('path' in fetched.value) {
+      files.push(fetched.value);
+      return ok(fetched.value.path);
+    }
     writer ??= fetched.value.release;
     return ok(file);
   }
@@ -64,7 +68,9 @@ export async function backUpMoment(
     const then = writer === null ? ok(null) : await planOf(bucket, service, writer);
     if (!then.ok) return then;
     const { source, state: written } = then.value ?? running;
-    const content = { stateId: state.stateId, stores: [...state.stores], flaws: [], epoch: 0 };
+    const flaws = files.flatMap((one) => one.flaws);
+    const doubt = files.some(({ hasServer }) => hasServer) ? ({ unverified: true } as const) : {};
+    const content = { stateId: state.stateId, stores: [...state.stores], flaws, ...doubt, epoch: 0 };
     const schema = 'idunn.backup-manifest/v1' as const;
     const origin = { reason: 'from the region’s bucket', revision: source.commit };
     return ok({ schema, ...about, ...origin, ...content, stateSchema: (written ?? state).schema });

@@ -74,6 +74,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     },
     isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
     files: createFileCopies({ clock, timers, bucket }),
+    warn: (text) => ground.log.warn({ part: 'region' }, text),
     alarm(service, problem) {
       own.alarm(service, problem);
       void tell(means, {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { lstat, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -5,9 +6,11 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { BackupFacts } from '../backup/manifest.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import type { Scratch } from '../backup/scratch.ts';
+import { isOmission } from '../copy/findings.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { messageOf } from '../errors.ts';
+import { SIDE_FILES } from '../no-follow.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { giveTo, letPass, takeBack } from '../user/give.ts';
 
@@ -76,8 +79,15 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, si
   if (copied.kind !== 'copied') throw new Error(copied.because);
   // An upload may be under way while the program lives. An encrypted database is whole in its bytes.
   const harmless = isLive ? /kept changing|by its bytes/ : /by its bytes/;
-  const flaw = copied.flaws?.find((one) => !harmless.test(one));
-  if (flaw !== undefined) throw new Error(join(dirname(store.original), flaw));
+  const flaw = copied.flaws?.find((one) => !harmless.test(one) && !isOmission(one));
+  if (flaw !== undefined) throw new Error(`${dirname(store.original)}/${flaw}`);
+  refuseLog(store, join(to, basename(store.original)));
+}
+
+/** A database moves as one file, and Idunn cannot apply the log of an encrypted one. */
+export function refuseLog({ kind, original }: ForeignStore, copy: string): void {
+  if (kind !== 'sqlite' || !SIDE_FILES.some((side) => existsSync(`${copy}${side}`))) return;
+  throw new Error(`${original} is encrypted and has a log beside it; name its directory with --store ID=PATH`);
 }
 
 /** Packs such a copy as a backup, reads it back, and gives it its name. Answers the bytes of its content. */

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { pin, removeTree } from '@idunn/kernel/ownership';
+import { isOmission } from '../copy/findings.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { messageOf } from '../errors.ts';
@@ -11,7 +12,7 @@ import { SIDE_FILES } from '../no-follow.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isThere } from '../sqlite-lease/exchange.ts';
 import { giveEntries } from '../user/tree.ts';
-import type { ForeignStore } from './originals.ts';
+import { type ForeignStore, refuseLog } from './originals.ts';
 
 export interface ReturnRequest {
   /** The same for every repeat. */
@@ -79,8 +80,9 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, s
     throw new Error(`it has ${copied.bytes} bytes, more than is free in ${dirname(draft)}`);
   }
   if (copied.kind !== 'copied') throw new Error(copied.because);
-  const flaw = copied.flaws?.find((one) => !one.includes('by its bytes'));
-  if (flaw !== undefined) throw new Error(join(root, flaw));
+  const flaw = copied.flaws?.find((one) => !one.includes('by its bytes') && !isOmission(one));
+  if (flaw !== undefined) throw new Error(`${root}/${flaw}`);
+  refuseLog(store, join(to, store.path));
   await using top = await pin(to);
   if (top !== null && process.geteuid?.() === 0) await giveEntries(top, { uid, gid });
   await chmod(join(to, store.path), mode);

@@ -20,41 +20,12 @@ import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { StateContract } from '@idunn/release';
 import { pack } from 'tar-stream';
-import type { BackupFacts } from './manifest.ts';
 import { readManifest } from './read-archive.ts';
+import { FACTS, STATE, STORES } from './testing/state.ts';
 import { unpack } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
 
-const stores = [
-  { id: 'db', kind: 'sqlite', path: 'app.db' },
-  { id: 'uploads', kind: 'files', path: 'uploads' },
-] as const;
-const STATE: StateContract = {
-  stateId: 'app',
-  schema: 'v2',
-  accepts: ['v2', 'v1'],
-  root: '/unused',
-  stores,
-  lease: 'file',
-  fence: 'tree-empty',
-};
-const FACTS: BackupFacts = {
-  schema: 'idunn.backup-manifest/v1',
-  fleet: 'elsewhere',
-  target: 'app',
-  kind: 'manual',
-  takenAt: '2026-01-01T00:00:00.000Z',
-  actor: 'ada',
-  reason: null,
-  revision: 'abc',
-  stateId: 'app',
-  stateSchema: 'v1',
-  epoch: 3,
-  stores: [...stores],
-  flaws: [],
-};
 const NAMES = ['a.jpg', 'A.jpg', 'with space\\and\nnewline', `größe ${'x'.repeat(200)}`, 'empty'];
 
 /** A packed state; `spoil` changes it before. */
@@ -106,19 +77,24 @@ test('a file that is cut, changed, empty or no backup at all is refused as damag
   assert.match(await whyNot(), /another digest/);
 });
 
-test('a database that was damaged before it was packed is refused', async (t) => {
-  const { whyNot } = await packed(t, (copy) => {
+test('a database whose file was damaged before it was packed is refused; an index that lags is not', async (t) => {
+  const torn = await packed(t, (copy) => {
+    const file = join(copy, 'app.db');
+    writeFileSync(file, readFileSync(file).fill(0xff, 4_096, 4_200));
+  });
+  assert.match(await torn.whyNot(), /^backup-damaged.*app\.db is damaged/);
+  const lagging = await packed(t, (copy) => {
     const file = join(copy, 'app.db');
     writeFileSync(file, readFileSync(file, 'latin1').replace('a kept note', 'a lost note'), 'latin1');
   });
-  assert.match(await whyNot(), /^backup-damaged.*app\.db is damaged/);
+  assert.match(JSON.stringify(await unpack(lagging.file, join(lagging.work, 'out'), STATE)), /warnings.*from index/);
 });
 
 test('a backup of another state, schema or set of stores is refused', async (t) => {
   const { whyNot } = await packed(t);
   assert.match(await whyNot({ ...STATE, stateId: 'shop' }), /^backup-foreign/);
   assert.match(await whyNot({ ...STATE, accepts: ['v2'] }), /^backup-not-accepted.*schema v1/);
-  assert.match(await whyNot({ ...STATE, stores: [stores[0]] }), /^backup-not-accepted.*uploads/);
+  assert.match(await whyNot({ ...STATE, stores: [STORES[0]] }), /^backup-not-accepted.*uploads/);
 });
 
 test('nothing is written outside the directory, by a path or through a link', async (t) => {

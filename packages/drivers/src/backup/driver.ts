@@ -1,8 +1,10 @@
 import type { RestorePort } from '@idunn/authority';
-import type { Outcome, Timers } from '@idunn/kernel';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import { messageOf } from '../errors.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
+import { withWarnings } from './manifest.ts';
+import { obstaclesTo } from './obstacles.ts';
 import { type RestoreMeans, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
@@ -24,6 +26,8 @@ export interface BackupDriver extends RestorePort {
   take(request: TakeRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Like `verify`, for a rehearsal, which needs no room beside the state. */
+  readonly unpack: RestorePort['verify'];
   /** A transaction has ended. If it was a restore, what it has unpacked goes. */
   discard(transaction: string): void;
   /** Gives up the copies that are under way, and waits until they are cleared away. */
@@ -63,9 +67,16 @@ export function createBackupDriver({
     async check(request, signal) {
       await swept;
       const verified = await verifyBackup(scratch, request, orClosed(signal));
-      await scratch.end(request.id);
-      return verified;
+      try {
+        if (!verified.ok) return verified;
+        const { manifest } = verified.value;
+        const obstacles = obstaclesTo(request.state, scratch.pathOf(request.id), manifest);
+        return ok({ ...verified.value, manifest: withWarnings(manifest, obstacles) });
+      } finally {
+        await scratch.end(request.id);
+      }
     },
+    unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.unpack(request, signal)),
     // These two end with the engine's own signal. It ignores their answers then, so a shutdown aborts no restore.
     verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
     replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),

@@ -1,3 +1,4 @@
+export { isOmission } from '../copy/findings.ts';
 export { runCopier } from '../copy/run-copier.ts';
 export type { CopySite } from '../copy/run-program.ts';
 export { syncDirectory } from '../sqlite-lease/claim-file.ts';

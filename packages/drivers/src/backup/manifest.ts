@@ -31,14 +31,25 @@ export const manifestSchema = z.object({
   stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres']), path: storePath })),
   /** The first things in the state root that were left out or not copied faithfully. */
   flaws: z.array(z.string()),
+  /** What a person should know of a backup that is exact, such as a database that only its program can check. */
+  warnings: z.exactOptional(z.array(z.string())),
+  /** It holds the files of a database server that ran meanwhile, and nobody knows whether they fit together. */
+  unverified: z.exactOptional(z.literal(true)),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),
+  /** So many of these bytes are holes of sparse files, and need no room. */
+  holeBytes: z.exactOptional(z.int().nonnegative()),
   digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
 });
 
 export type BackupManifest = z.infer<typeof manifestSchema>;
 export type Content = Pick<BackupManifest, 'entries' | 'contentBytes' | 'digest'>;
 export type BackupFacts = Omit<BackupManifest, keyof Content>;
+
+/** The same with further warnings, each once. The field stays absent if there is none. */
+export function withWarnings<Facts extends BackupFacts>(facts: Facts, more: readonly string[]): Facts {
+  return more.length === 0 ? facts : { ...facts, warnings: [...new Set([...(facts.warnings ?? []), ...more])] };
+}
 
 /** A relative path in normal form that stays below its root. */
 export function isInside(path: string): boolean {
@@ -55,6 +66,19 @@ export interface ArchiveEntry {
   readonly size: number;
   readonly linkname: string | null;
 }
+
+/** What comes back of an entry besides its content. The digest does not cover it; the checksum of gzip does. */
+export interface EntryDetails {
+  /** To the millisecond. */
+  readonly mtime: Date;
+  /** With the setgid and sticky bits of a directory. */
+  readonly mode: number;
+  /** The file had holes, which the archive holds as zeros. */
+  readonly isSparse: boolean;
+}
+
+/** The comment in the extended header of a file with holes. Every tar passes over a comment in silence. */
+export const SPARSE = 'sparse';
 
 /** The digest of all entries and their bytes, in the order of the archive. Times and owners are no content. */
 export class ContentDigest {

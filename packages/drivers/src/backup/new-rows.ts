@@ -1,7 +1,8 @@
 import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/release';
-import { openDatabase } from '../no-follow.ts';
+import { openAnySchema } from '../copy/copy-database.ts';
+import { isEncrypted } from '../copy/sqlite-files.ts';
 import { leaseCarriers } from '../sqlite-lease/lease-carriers.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW } from '../sqlite-lease/tables.ts';
 
@@ -26,7 +27,8 @@ export function writeNewRows(copy: string, state: StateContract, row: NewRow): v
 }
 
 function writeRow(file: string, stateId: string, { epoch, stateSchema }: NewRow, carries: boolean): void {
-  const database = openDatabase(file, 0);
+  if (!carries && isEncrypted({ name: file, isForeign: false })) return;
+  const database = openAnySchema(file, 0);
   try {
     if (carries) database.exec(`PRAGMA journal_mode = WAL; ${CREATE_TABLES}`);
     else if (database.prepare(HAS_TABLES).get()?.['tables'] !== 2) return;

@@ -4,14 +4,17 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { extract, type Header } from 'tar-stream';
+import { keptMode } from '../copy/copy-file.ts';
 import {
   type ArchiveEntry,
   type BackupManifest,
   ContentDigest,
+  type EntryDetails,
   isInside,
   MANIFEST,
   MANIFEST_LIMIT_BYTES,
   manifestSchema,
+  SPARSE,
   STATE,
 } from './manifest.ts';
 
@@ -20,13 +23,13 @@ export interface ArchiveSink {
   /** Called before any entry. False ends the reading. */
   begin(manifest: BackupManifest): boolean;
   /** Takes the chunks to their end. The entry's directory has come before it. */
-  entry(entry: ArchiveEntry, mtime: Date, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  entry(entry: ArchiveEntry, details: EntryDetails, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 /** Reads everything and keeps nothing. */
 export const NOWHERE: ArchiveSink = {
   begin: () => true,
-  async entry(_entry, _mtime, chunks) {
+  async entry(_entry, _details, chunks) {
     for await (const chunk of chunks) void chunk;
   },
 };
@@ -60,7 +63,7 @@ export async function readArchive(file: string, sink: ArchiveSink): Promise<Back
       if (content.contentBytes > manifest.contentBytes || content.entries > manifest.entries) {
         throw new Error('it holds more than its manifest says');
       }
-      await sink.entry(entry, timeOf(stream.header), digested(chunks, content));
+      await sink.entry(entry, detailsOf(stream.header), digested(chunks, content));
     }
     await reading;
   } finally {
@@ -88,9 +91,14 @@ function entryOf({ name, type, mode, size, linkname }: Header): ArchiveEntry {
 }
 
 /** The tar library does not apply the time of an extended header. */
-function timeOf({ mtime, pax }: Header): Date {
-  const extended = new Date(Number((pax as { readonly mtime?: string } | null | undefined)?.mtime) * 1_000);
-  return Number.isNaN(extended.getTime()) ? mtime : extended;
+function detailsOf({ mtime, mode, type, pax }: Header): EntryDetails {
+  const extended = (pax ?? {}) as { readonly mtime?: string; readonly comment?: string };
+  const exact = new Date(Math.round(Number(extended.mtime) * 1_000));
+  return {
+    mtime: Number.isNaN(exact.getTime()) ? mtime : exact,
+    mode: keptMode(mode, type === 'directory'),
+    isSparse: extended.comment === SPARSE,
+  };
 }
 
 async function* digested(chunks: AsyncIterable<Uint8Array>, content: ContentDigest): AsyncGenerator<Uint8Array> {

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdir, realpath, rename, writeFile } from 'node:fs/promises';
+import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Replaced, ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
@@ -13,6 +13,8 @@ import { INCOMING, isRestoredBy, isRestoring, isThere, replacedIn } from '../sql
 import { takeBack } from '../user/give.ts';
 import { type BackupFile, backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './movable.ts';
+import type { NewRow } from './new-rows.ts';
+import { whyNoRoomBeside } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { isComplete, takeBackup } from './take.ts';
@@ -40,16 +42,29 @@ export class Restorer {
     this.#means = means;
   }
 
-  async verify({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
+  /** Does all that a restore can do while the service runs, so that little is left to fail once it has stopped. */
+  async verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
+    const { id, plan } = request;
+    const unpacked = await this.unpack(request, signal);
+    const manifest = this.#waiting.get(id);
+    if (!unpacked.ok || manifest === undefined) return unpacked;
+    const cramped = whyNoRoomBeside(stateOf(plan), this.#means.scratch.pathOf(id), manifest);
+    // A trial: the rows are written again once their epoch is decided.
+    const ready = cramped === null ? await this.#writeRows(request, manifest, signal) : refused(cramped);
+    if (!ready.ok) await this.discard(id);
+    return ready.ok ? unpacked : ready;
+  }
+
+  async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const state = stateOf(plan);
     const immovable = whyImmovable(state);
     if (immovable !== null) return refused(immovable);
     const verified = await verifyBackup(this.#means.scratch, { id, file, state }, signal);
     if (!verified.ok) return verified;
-    const { digest, takenAt, stateSchema, epoch } = verified.value.manifest;
+    const { digest, takenAt, stateSchema, epoch, unverified } = verified.value.manifest;
     this.#waiting.set(id, verified.value.manifest);
     if (signal.aborted) await this.discard(id);
-    return ok({ digest, takenAt, stateSchema, epoch });
+    return ok({ digest, takenAt, stateSchema, epoch, ...(unverified === true ? { unverified } : {}) });
   }
 
   /** Removes what waits for a restore that has ended. */
@@ -89,12 +104,13 @@ export class Restorer {
       await removeTree(join(state.root, INCOMING));
       const staged = await this.#stage(request, signal);
       if (!staged.ok) return staged;
+      // First, so that the backup of the old state cannot take the room that was checked.
+      await carry(unpackedIn(this.#means.scratch, id), join(state.root, INCOMING), id);
       // If the old state cannot be backed up, as when it is damaged, its files are kept as they are.
       await takeBackup(this.#means, { id: `${id}-old`, state, launch, file, about: aboutOld(request) }, signal);
       signal.throwIfAborted();
       const immovable = whyImmovable(state);
       if (immovable !== null) return refused(immovable);
-      await carry(unpackedIn(this.#means.scratch, id), join(state.root, INCOMING), id);
       const claim = {
         schema: 'idunn.owner-claim/v1',
         fleet,
@@ -112,13 +128,21 @@ export class Restorer {
 
   /** Leaves the verified content in scratch, with its new lease rows. */
   async #stage(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
-    const { id, plan, file, digest, epoch, stateSchema } = request;
-    const { scratch } = this.#means;
+    const { id, file, digest } = request;
     const verified = this.#waiting.has(id) ? null : await this.verify(request, signal);
     if (verified?.ok === false) return verified;
     if (this.#waiting.get(id)?.digest !== digest) {
       return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
     }
+    return this.#writeRows(request, request, signal);
+  }
+
+  #writeRows(
+    { id, plan }: RestoreRequest,
+    { epoch, stateSchema }: NewRow,
+    signal: AbortSignal,
+  ): Promise<Outcome<unknown>> {
+    const { scratch } = this.#means;
     const row = { epoch, stateSchema };
     const orders = { kind: 'rows', copy: unpackedIn(scratch, id), state: stateOf(plan), row } as const;
     return runArchiver(orders, scratch.siteOf(id, signal));
@@ -143,8 +167,12 @@ export async function carry(from: string, incoming: string, id: string): Promise
   await writeFile(join(incoming, 'id'), id, { mode: 0o600 });
   await rename(from, join(incoming, 'new')).catch((error: unknown) => {
     if (!isErrno(error, 'EXDEV')) throw error;
-    return cp(from, join(incoming, 'new'), { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
+    // Node's own copy keeps neither holes nor the times of directories.
+    return run('cp', '-RPp', '--', from, join(incoming, 'new'));
   });
   // One call for the whole file system is far quicker than one for each file.
-  await promisify(execFile)('sync', ['-f', incoming], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  await run('sync', '-f', incoming);
 }
+
+const run = (program: string, ...words: readonly string[]): Promise<unknown> =>
+  promisify(execFile)(program, words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
+import { CopyFindings, isOmission, OMISSIONS } from '../copy/findings.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { outermost } from '../copy/stores.ts';
@@ -13,18 +14,15 @@ import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
 import { OWN_FILES } from '../sqlite-lease/lease-carriers.ts';
 import type { BackupFile } from './directory.ts';
-import type { BackupFacts } from './manifest.ts';
+import { type BackupFacts, withWarnings } from './manifest.ts';
+import { obstaclesTo } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 
-/** So many undeclared names are reported. */
-const UNDECLARED_LIMIT = 10;
 const SIDE_FILE = /-(?:wal|shm|journal)$/;
-const UNDECLARED = 'is left out: the recipe does not declare it as a store';
 
-/** The backup holds its stores faithfully. */
-export const isComplete = ({ manifest }: BackupFile): boolean =>
-  manifest.flaws.every((flaw) => flaw.endsWith(UNDECLARED));
+/** The backup holds every byte of its stores. */
+export const isComplete = ({ manifest }: BackupFile): boolean => manifest.flaws.every(isOmission);
 
 export interface TakeRequest {
   /** Names the work's directory and its draft. */
@@ -35,6 +33,8 @@ export interface TakeRequest {
   readonly file: string;
   /** A state of which no store exists yet is backed up too. */
   readonly mayBeEmpty?: boolean;
+  /** Its programs may be running, and with them a database server in a store of files. */
+  readonly isLive?: boolean;
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
@@ -67,7 +67,8 @@ export async function takeBackup(
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
     syncDirectory(dirname(file));
-    return ok({ file, bytes: (await stat(file)).size, manifest: packed.value });
+    const manifest = withWarnings(packed.value, obstaclesTo(state, scratch.pathOf(id), packed.value));
+    return ok({ file, bytes: (await stat(file)).size, manifest });
   } catch (error) {
     return failed(request, messageOf(error));
   } finally {
@@ -107,24 +108,26 @@ async function copyWithFacts(
   if (copied.kind !== 'copied') return failed(request, copied.because);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
-  const flaws = [...(copied.flaws ?? []), ...(await undeclaredIn(state))];
+  const servers = request.isLive === true ? (copied.servers ?? []) : [];
+  const flaws = [...servers, ...(copied.flaws ?? []), ...(await undeclaredIn(state))];
   const content = { stateId: state.stateId, stores: [...state.stores], flaws };
-  return ok({ schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content });
+  const facts: BackupFacts = { schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content };
+  return ok(withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []));
 }
 
 /** What a program keeps beside its stores is in no backup. Its operator should learn that before it is needed. */
 async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
   const declared = new Set(outermost(stores).map(({ path }) => path));
-  const found: string[] = [];
+  const found = new CopyFindings();
   const search = async (directory: string): Promise<void> => {
     for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
       if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
       if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
-      else found.push(path);
+      else found.add(path, OMISSIONS.undeclared);
     }
   };
   await search('.');
-  return found.slice(0, UNDECLARED_LIMIT).map((path) => `${path} ${UNDECLARED}`);
+  return found.texts;
 }
 
 /** The lease row knows which schema was written last. A state without a row has the schema of its build. */

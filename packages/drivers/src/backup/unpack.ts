@@ -2,8 +2,10 @@ import {
   chmodSync,
   closeSync,
   fchmodSync,
+  ftruncateSync,
   futimesSync,
   lstatSync,
+  lutimesSync,
   mkdirSync,
   openSync,
   statfsSync,
@@ -14,14 +16,16 @@ import { dirname, join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { damageIn, RESERVE_BYTES } from '../copy/copy-state.ts';
+import { CopyFindings } from '../copy/findings.ts';
+import { writeSparse } from '../copy/sparse.ts';
 import { isErrno, messageOf } from '../errors.ts';
 import { whyUnfit } from './fit.ts';
-import type { ArchiveEntry, BackupManifest } from './manifest.ts';
+import { type ArchiveEntry, type BackupManifest, type EntryDetails, withWarnings } from './manifest.ts';
 import { readArchive } from './read-archive.ts';
 
 /** Unpacks a backup into a new private directory, and checks its digest, its databases and that it fits the state. */
 export async function unpack(file: string, to: string, state: StateContract): Promise<Outcome<BackupManifest>> {
-  const modes: (readonly [path: string, mode: number])[] = [];
+  const directories: (readonly [path: string, details: EntryDetails])[] = [];
   const found: { unfit: Refusal | null } = { unfit: null };
   mkdirSync(to, { mode: 0o700 });
   try {
@@ -30,44 +34,62 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
         found.unfit = whyUnfit(read, state) ?? whyNoRoom(read, to);
         return found.unfit === null;
       },
-      async entry(entry, mtime, chunks) {
-        if (entry.type === 'directory') modes.push([join(to, entry.path), entry.mode]);
-        await write(join(to, entry.path), entry, mtime, chunks);
+      async entry(entry, details, chunks) {
+        if (entry.type === 'directory') directories.push([entry.path, details]);
+        await write(join(to, entry.path), entry, details, chunks);
       },
     });
     if (found.unfit !== null) return refused(found.unfit);
-    const damage = oddStore(to, state) ?? damageIn(to, state.stores);
+    const warnings = new CopyFindings();
+    const damage = oddStore(to, state) ?? damageIn(to, state.stores, warnings);
     if (damage !== null) throw new Error(damage);
-    // Its owner can always enter and change a directory, or it could not be moved into place.
-    for (const [path, mode] of modes) chmodSync(path, mode | 0o700);
-    return ok(manifest);
+    for (const [path, { mode, mtime }] of directories.toReversed()) {
+      // The owner of a store, or of a directory above one, must be able to change it, or it could not be moved.
+      const isOnTheWay = state.stores.some((store) => `${store.path}/`.startsWith(`${path}/`));
+      chmodSync(join(to, path), isOnTheWay ? mode | 0o700 : mode);
+      lutimesSync(join(to, path), mtime, mtime);
+    }
+    return ok(withWarnings(manifest, warnings.texts));
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));
     return refused(refusal('backup-damaged', `${file} is not an intact backup: ${messageOf(error)}.`));
   }
 }
 
-async function write(path: string, entry: ArchiveEntry, mtime: Date, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function write(
+  path: string,
+  entry: ArchiveEntry,
+  { mtime, mode, isSparse }: EntryDetails,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
   if (entry.type !== 'file') {
     if (entry.linkname === null) mkdirSync(path, { mode: 0o700 });
     else symlinkSync(entry.linkname, path);
+    lutimesSync(path, mtime, mtime);
     for await (const chunk of chunks) void chunk;
     return;
   }
   const file = openSync(path, 'wx', 0o600);
   try {
-    for await (const chunk of chunks) writeFileSync(file, chunk);
-    fchmodSync(file, entry.mode);
+    let position = 0;
+    for await (const chunk of chunks) {
+      if (isSparse) writeSparse(file, chunk, position);
+      else writeFileSync(file, chunk);
+      position += chunk.length;
+    }
+    if (isSparse) ftruncateSync(file, position);
+    fchmodSync(file, mode);
     futimesSync(file, mtime, mtime);
   } finally {
     closeSync(file);
   }
 }
 
-function whyNoRoom({ contentBytes }: BackupManifest, to: string): Refusal | null {
+function whyNoRoom({ contentBytes, holeBytes = 0 }: BackupManifest, to: string): Refusal | null {
   const { bavail, bsize } = statfsSync(to);
-  if (contentBytes + RESERVE_BYTES <= bavail * bsize) return null;
-  const reason = `The backup holds ${contentBytes} bytes; ${bavail * bsize} are free in ${dirname(to)}.`;
+  const bytes = contentBytes - holeBytes;
+  if (bytes + RESERVE_BYTES <= bavail * bsize) return null;
+  const reason = `The backup holds ${bytes} bytes; ${bavail * bsize} are free in ${dirname(to)}.`;
   return refusal('backup-no-space', reason);
 }
 

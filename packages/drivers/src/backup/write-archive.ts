@@ -3,7 +3,9 @@ import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { type Pack, pack } from 'tar-stream';
+import { keptMode } from '../copy/copy-file.ts';
 import { pinSource } from '../copy/source-file.ts';
+import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';
 import { pinDirectory } from '../no-follow.ts';
 import {
@@ -11,7 +13,9 @@ import {
   type BackupFacts,
   type BackupManifest,
   ContentDigest,
+  type EntryDetails,
   MANIFEST,
+  SPARSE,
   STATE,
 } from './manifest.ts';
 
@@ -22,7 +26,7 @@ const PIECE_BYTES = 1_048_576;
 
 interface Source {
   readonly entry: ArchiveEntry;
-  readonly mtime: Date;
+  readonly details: EntryDetails;
   /** Readable until the next source is asked for. */
   readonly file: string | null;
 }
@@ -30,16 +34,21 @@ interface Source {
 /** Packs a private copy of a state into an empty file, and makes that durable. */
 export async function writeArchive(copy: string, to: string, facts: BackupFacts): Promise<void> {
   const content = new ContentDigest();
-  for (const { entry, file } of sourcesIn(copy)) {
+  let holeBytes = 0;
+  for (const { entry, details, file } of sourcesIn(copy)) {
     content.begin(entry);
     if (file === null) continue;
     const chunks =
       entry.size <= PIECE_BYTES ? [readFileSync(file)] : createReadStream(file, { highWaterMark: PIECE_BYTES });
-    for await (const chunk of chunks) content.take(chunk as Buffer);
+    for await (const chunk of chunks) {
+      content.take(chunk as Buffer);
+      if (details.isSparse) holeBytes += holesIn(chunk as Buffer);
+    }
   }
+  const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
   const tar = pack();
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
-  const feeding = feed(tar, copy, { ...facts, ...content.end() }).catch((error: Error) => tar.destroy(error));
+  const feeding = feed(tar, copy, manifest).catch((error: Error) => tar.destroy(error));
   await pipeline(inPieces(tar as AsyncIterable<Uint8Array>), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
     archive.writeFile(chunks),
   );
@@ -50,9 +59,14 @@ export async function writeArchive(copy: string, to: string, facts: BackupFacts)
 async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<void> {
   const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
   tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
-  for (const { entry, mtime, file } of sourcesIn(copy)) {
+  for (const { entry, details, file } of sourcesIn(copy)) {
     const { path, linkname, ...rest } = entry;
-    const header = { ...rest, name: `${STATE}/${path}`, ...timeOf(mtime), ...(linkname === null ? {} : { linkname }) };
+    const header = {
+      ...rest,
+      name: `${STATE}/${path}`,
+      ...headerOf(details),
+      ...(linkname === null ? {} : { linkname }),
+    };
     await new Promise<void>((resolve, reject) => {
       const done = (error?: Error | null): void => (error ? reject(error) : resolve());
       if (file === null) tar.entry(header, done);
@@ -63,10 +77,17 @@ async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<
   tar.finalize();
 }
 
-/** The tar library writes a time in 31 bits. Any other goes into an extended header, which every tar reads. */
-function timeOf(mtime: Date): { readonly mtime: Date; readonly pax?: { readonly mtime: string } } {
-  const seconds = Math.floor(mtime.getTime() / 1_000);
-  return seconds >= 0 && seconds < 2 ** 31 ? { mtime } : { mtime: new Date(0), pax: { mtime: String(seconds) } };
+/** The tar library writes a time as whole seconds in 31 bits. Any other goes into an extended header. */
+function headerOf({ mtime, mode, isSparse: hasHoles }: EntryDetails): { mode: number; mtime: Date; pax?: object } {
+  const seconds = mtime.getTime() / 1_000;
+  const fits = seconds >= 0 && seconds < 2 ** 31;
+  const pax = {
+    ...(fits && Number.isInteger(seconds) ? {} : { mtime: String(seconds) }),
+    ...(hasHoles ? { comment: SPARSE } : {}),
+  };
+  // The library writes its default in the place of a mode of 0, and drops the bits of the type.
+  const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0) };
+  return Object.keys(pax).length === 0 ? plain : { ...plain, pax };
 }
 
 async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
@@ -92,9 +113,9 @@ function* sourcesIn(copy: string): Generator<Source> {
     const linkname = status.isSymbolicLink() ? readlinkSync(name) : null;
     const type = status.isDirectory() ? 'directory' : linkname === null ? 'file' : 'symlink';
     if (type === 'file' && file === null) throw new Error(`${path} is not a regular file`);
-    // The tar library writes its default in the place of a mode of 0.
-    const mode = status.mode & 0o777 || 0o400;
-    const entry = { path, type, mode, size: file?.status.size ?? 0, linkname } as const;
-    yield { entry, mtime: status.mtime, file: file?.path ?? null };
+    const mode = keptMode(status.mode, type === 'directory');
+    const entry = { path, type, mode: mode & 0o777, size: file?.status.size ?? 0, linkname } as const;
+    const details = { mtime: status.mtime, mode, isSparse: type === 'file' && isSparse(status) };
+    yield { entry, details, file: file?.path ?? null };
   }
 }

@@ -16,6 +16,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { after, type TestContext, test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
 import type { BlobBucket, Copy, InstallRequest } from '@idunn/region';
+import { asProgram, PECULIAR } from '../copy/testing/databases.ts';
 import { NO_MINIO, startMinio } from '../s3/testing/minio.ts';
 import { CopyingMachine, given, type MachineOptions, markOf, RELEASE, until } from './testing/machine.ts';
 
@@ -366,6 +367,27 @@ test(
     assert.deepEqual(await failOver(b), [1]);
   },
 );
+
+test('a database that only its program can check fails over, and the daily proof only warns', needs, async (t) => {
+  const warnings: string[] = [];
+  const { a, b, work } = await region(t, { proveEveryMs: 100, warn: (text) => void warnings.push(text) });
+  asProgram(a.database, PECULIAR['an FTS4 index that lags'] ?? '');
+  await serve(a);
+  await until('it is said', () => warnings.length > 0);
+  given(await a.copies.restoreAt('shop', { store: 'main', atMs: Date.now(), file: join(work, 'moment') }));
+  assert.deepEqual([await failOver(b), a.alarms], [[1], []]);
+});
+
+test('the daily proof finds the damage for which a failover would refuse a database', needs, async (t) => {
+  const { a, b } = await region(t, { proveEveryMs: 100 });
+  run(a.database, 'CREATE TABLE cold (n)');
+  writeFileSync(a.database, readFileSync(a.database).fill(0xff, 8_192, 8_212));
+  await serve(a);
+  await until('it is said', () => a.alarms.length > 0);
+  assert.equal(a.alarms[0]?.code, 'database-damaged');
+  const refused = await b.copies.install('shop', take(given(await b.copies.newest('shop', 1))));
+  assert.match(JSON.stringify(refused), /copy-unfetched.*is damaged.*restore --at/);
+});
 
 test('files that are copied at intervals are not late, and catch up before a release', needs, async (t) => {
   const { a } = await region(t, { stores: [{ id: 'uploads', kind: 'files', path: 'uploads' }] });

@@ -28,8 +28,8 @@ export async function restoreMoment(
       const bytes = await restore(shelf, found.chain, next, signal);
       if (bytes === 0) break;
       const release = releaseIn(next);
-      const damage = await inspect({ kind: 'check', file: next, unmarks: true }, timers, signal);
-      if (damage !== null) throw new Error(`the copy is damaged: ${damage}`);
+      const verdict = await inspect({ kind: 'check', file: next, unmarks: true }, timers, signal);
+      if (verdict.kind === 'damaged') throw new Error(`the copy is damaged: ${verdict.because}`);
       await rename(next, file);
       return { stamp, position: found.chain.at(-1)?.to ?? 0, storedMs: found.untilMs, bytes, release };
     } finally {

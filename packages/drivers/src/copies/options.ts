@@ -36,6 +36,8 @@ export interface CopiesOptions {
   readonly files: StoreCopier;
   /** Told what a person must know, such as a copy that differed from its database. */
   readonly alarm: (service: string, problem: Refusal) => void;
+  /** Told what stops nothing, such as an index that only the program's SQLite can check. */
+  readonly warn?: (text: string) => void;
 }
 
 export interface MomentRequest {

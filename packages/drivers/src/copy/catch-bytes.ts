@@ -1,20 +1,16 @@
 import {
-  closeSync,
+  chmodSync,
   constants,
   copyFileSync,
   lstatSync,
-  openSync,
   readFileSync,
-  readSync,
   realpathSync,
-  unlinkSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
-import { SQLITE_HEADER } from '@idunn/kernel/ownership';
-import { isErrno } from '../errors.ts';
-import { JOURNAL_MAGIC } from '../no-follow.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
+import { bytesAt, hasSideFile, isHot } from './sqlite-files.ts';
 
 /** A database in rollback mode is caught between two transactions: tried so often, with this pause. */
 const CATCHES = 2_000;
@@ -26,25 +22,8 @@ const QUIET_MS = 20;
 /** So many catches that failed, until a transaction that stands open is taken for one that will not end. */
 const CATCHES_BEFORE_QUIET = 50;
 
-interface Head {
-  readonly wal: boolean;
-  /** Rises with each transaction of a database in rollback mode. */
-  readonly changes: number;
-}
-
-const DATABASE_MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
-
-/** A file of any name may be a database: its first bytes tell. */
-export const isDatabase = (file: SourceFile): boolean =>
-  beginOf(file, DATABASE_MAGIC.length)?.equals(DATABASE_MAGIC) === true;
-
-/** Whether a database is in WAL mode. */
-export const isLogged = (file: SourceFile): boolean => headOf(file).wal;
-
-function headOf(file: SourceFile): Head {
-  const head = beginOf(file, 100) ?? Buffer.alloc(100);
-  return { wal: head[18] === 2, changes: head.readUInt32BE(24) };
-}
+/** With the counter in the header, which rises with each transaction of a database in rollback mode. */
+const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
 
 /**
  * Copies the bytes between two transactions, or, where one stands open and nobody writes, together with its journal:
@@ -54,9 +33,9 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
   const journal = beside(from, '-journal');
   for (let caught = 0; caught < CATCHES; caught++) {
     if (!isHot(journal)) {
-      const before = `${stampOf(from)} ${headOf(from).changes}`;
+      const before = versionOf(from);
       const write = take(from, to);
-      if (!isHot(journal) && `${stampOf(from)} ${headOf(from).changes}` === before) return write();
+      if (!isHot(journal) && versionOf(from) === before) return write();
     } else if (caught % CATCHES_BEFORE_QUIET === CATCHES_BEFORE_QUIET - 1) {
       const stamps = (): string => `${stampOf(from)} ${stampOf(journal)}`;
       const before = stamps();
@@ -66,7 +45,7 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
         for (const write of writes) write();
         return;
       }
-      unlinkIfThere(`${to}-journal`);
+      rmSync(`${to}-journal`, { force: true });
     }
     await pause(CATCH_PAUSE_MS);
   }
@@ -74,25 +53,26 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
   throw new Error(`${realpathSync(from.name)} is written without a pause long enough for a copy; ${remedy}`);
 }
 
+export async function catchLogged(from: SourceFile, to: string): Promise<void> {
+  for (let caught = 0; caught < CATCHES; caught++) if (await tryLogged(from, to)) return;
+  const why = 'is encrypted, or held by its program alone (locking_mode=EXCLUSIVE), and written without a pause';
+  throw new Error(`${realpathSync(from.name)} ${why}`);
+}
+
 /**
  * Copies a WAL database and its log, which together are what a loss of power would leave. The log may grow meanwhile: a
- * transaction that is not whole in it is left out. It may not begin anew, and the database may not change.
+ * transaction that is not whole in it is left out. If it begins anew or the database changes, nothing is copied.
  */
-export async function catchLogged(from: SourceFile, to: string): Promise<void> {
+export async function tryLogged(from: SourceFile, to: string): Promise<boolean> {
   const log = beside(from, '-wal');
-  for (let caught = 0; caught < CATCHES; caught++) {
-    const begin = (): string => `${stampOf(from)} ${beginOf(log, LOG_HEAD_BYTES)?.toString('hex')}`;
-    const before = begin();
-    await pause(QUIET_MS / 2);
-    const writes = [take(from, to), take(log, `${to}-wal`)];
-    if (begin() === before) {
-      for (const write of writes) write();
-      return;
-    }
-  }
-  throw new Error(
-    `${realpathSync(from.name)} is held by its program alone (locking_mode=EXCLUSIVE) and written without a pause`,
-  );
+  const begin = (): string => `${stampOf(from)} ${bytesAt(log, LOG_HEAD_BYTES)?.toString('hex')}`;
+  const before = begin();
+  await pause(QUIET_MS / 2);
+  const writes = [take(from, to), ...(hasSideFile(from, '-wal') ? [take(log, `${to}-wal`)] : [])];
+  const isCaught = begin() === before;
+  if (isCaught) for (const write of writes) write();
+  else for (const file of [to, `${to}-wal`]) rmSync(file, { force: true });
+  return isCaught;
 }
 
 /** With the salt that changes whenever the log begins anew. */
@@ -111,38 +91,15 @@ function take(from: SourceFile, to: string): () => void {
     return () => writeFileSync(to, bytes, { mode: 0o600 });
   }
   copyFileSync(file.path, to, constants.COPYFILE_FICLONE);
+  // SQLite must be able to write the copy, also of a file that is read-only.
+  chmodSync(to, 0o600);
   return () => {};
-}
-
-/** Its pages may be under way into the database; its first bytes are zeroed or gone after the commit. */
-const isHot = (journal: SourceFile): boolean => beginOf(journal, JOURNAL_MAGIC.length)?.equals(JOURNAL_MAGIC) === true;
-
-/** `null` when the file is not there. */
-function beginOf(from: SourceFile, bytes: number): Buffer | null {
-  using file = pinSource(from);
-  if (file === null) return null;
-  const descriptor = openSync(file.path, 'r');
-  try {
-    const begin = Buffer.alloc(bytes);
-    readSync(descriptor, begin, 0, bytes, 0);
-    return begin;
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 /** Differs after any change of the file. */
 export function stampOf(file: SourceFile): string {
   const status = lstatSync(file.name, { bigint: true, throwIfNoEntry: false });
   return status === undefined ? 'missing' : [status.ino, status.size, status.mtimeNs, status.ctimeNs].join(':');
-}
-
-function unlinkIfThere(file: string): void {
-  try {
-    unlinkSync(file);
-  } catch (error) {
-    if (!isErrno(error, 'ENOENT')) throw error;
-  }
 }
 
 const pause = (forMs: number): Promise<void> => new Promise((resolve) => void systemTimers.after(forMs, resolve));

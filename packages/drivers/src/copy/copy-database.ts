@@ -1,8 +1,10 @@
+import { existsSync, statSync } from 'node:fs';
 import { backup, type DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '@idunn/kernel';
-import { openDatabase } from '../no-follow.ts';
-import { catchLogged, catchRolledBack, isLogged } from './catch-bytes.ts';
+import { openDatabase, pinFile } from '../no-follow.ts';
+import { catchLogged, catchRolledBack, tryLogged } from './catch-bytes.ts';
 import type { SourceFile } from './source-file.ts';
+import { hasSideFile, isEncrypted, isLogged } from './sqlite-files.ts';
 
 /** All pages in one step: one read transaction, hence one moment of the database. */
 const ALL_PAGES = 2_147_483_647;
@@ -16,24 +18,45 @@ const held: DatabaseSync[] = [];
 
 /**
  * Copies a SQLite database at one moment, while its program writes, without a lock that could make a write wait or fail
- * (I7): a WAL database in a read transaction; one in rollback mode, or one that its program holds for itself alone, by
- * its bytes, caught while nobody changes them. The lease row that a copy carries names nobody before anything opens it.
+ * (I7): an open WAL database in a read transaction; any other by its bytes, caught while nobody changes them. The copy
+ * is `exact` unless a log or journal had to be applied to it. The lease row in the copy of a store names nobody.
  */
-export async function copyDatabase(from: SourceFile, to: string): Promise<void> {
-  if (!isLogged(from)) await catchRolledBack(from, to);
-  else if (from.isForeign || !(await backUp(from.name, to))) await catchLogged(from, to);
-  disown(to);
+export async function copyDatabase(from: SourceFile, to: string, isStore: boolean): Promise<'exact' | 'consistent'> {
+  const encrypted = isEncrypted(from);
+  let isBackedUp = false;
+  if (!hasSideFile(from, '-wal') && (encrypted || !isLogged(from))) await catchRolledBack(from, to);
+  else if (from.isForeign || encrypted) await catchLogged(from, to);
+  // SQLite would make a log and an index beside a database that nobody has open.
+  else if ((hasSideFile(from, '-wal') && hasSideFile(from, '-shm')) || !(await tryLogged(from, to))) {
+    isBackedUp = await backUp(from.name, to);
+    if (!isBackedUp) await catchLogged(from, to);
+  }
+  const hasLog = existsSync(`${to}-wal`) || existsSync(`${to}-journal`);
+  // Only its program can apply the log of an encrypted database, so that stays beside the copy.
+  if (!encrypted && (hasLog || isStore)) settle(to, isStore);
+  return hasLog || isBackedUp ? 'consistent' : 'exact';
 }
 
 /** False when its program lets nobody else read it. */
 async function backUp(from: string, to: string): Promise<boolean> {
-  const database = openDatabase(from, PATIENCE_FOR_READING_MS);
+  using log = pinFile(`${from}-wal`);
+  const database = openAnySchema(from, PATIENCE_FOR_READING_MS);
   held.push(database);
   database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
   if (!isReadable(database)) return false;
   database.exec(`PRAGMA busy_timeout = ${PATIENCE_MS}`);
   await backup(database, to, { rate: ALL_PAGES });
+  // Its program had just closed it, so this connection may have made the log. The last one to close removes it.
+  if (log === null || statSync(log.path).nlink === 0) database.close();
   return true;
+}
+
+/** Opens a database whose schema may use syntax that only its program's SQLite knows. Those tables are passed over. */
+export function openAnySchema(file: string, timeoutMs: number): DatabaseSync {
+  const database = openDatabase(file, timeoutMs);
+  database.enableDefensive(false);
+  database.exec('PRAGMA writable_schema = ON');
+  return database;
 }
 
 const RESULT_CODES = { busy: 5, readonly: 8, cantopen: 14 } as const;
@@ -51,14 +74,10 @@ function isReadable(database: DatabaseSync): boolean {
   }
 }
 
-/** A row that came with the copy names nobody and belongs to another state. */
-function disown(copy: string): void {
-  const database = openDatabase(copy, PATIENCE_MS);
-  try {
-    const tables = database.prepare("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'idunn_lease'").all();
-    if (tables.length === 0) return;
-    database.exec("UPDATE idunn_lease SET state_id = 'copy of ' || state_id, activation = NULL, release = NULL");
-  } finally {
-    database.close();
-  }
+/** Has SQLite apply the log or journal of a copy. A row that came with a store then belongs to another state. */
+function settle(copy: string, disowns: boolean): void {
+  using database = openAnySchema(copy, PATIENCE_MS);
+  const tables = database.prepare("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'idunn_lease'").all();
+  if (!disowns || tables.length === 0) return;
+  database.exec("UPDATE idunn_lease SET state_id = 'copy of ' || state_id, activation = NULL, release = NULL");
 }

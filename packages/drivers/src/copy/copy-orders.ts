@@ -1,5 +1,6 @@
 import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../user/words.ts';
+import type { CopyReport } from './findings.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {
@@ -23,13 +24,10 @@ export interface CopyOrders {
 }
 
 export type CopyAnswer =
-  /** `flaws` names the first files of directories that are not copied faithfully; absent if there is none. */
-  | { readonly kind: 'copied'; readonly bytes: number; readonly flaws?: readonly string[] }
+  /** The texts of its report. Each list is absent if it would be empty, and in a copy that is not to be kept. */
+  | ({ readonly kind: 'copied'; readonly bytes: number } & { readonly [list in keyof CopyReport]?: readonly string[] })
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
   /** `denied`: its user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };
-
-/** How the flaw ends of a file that a copy lacks. */
-export const ODD_NAME = 'is left out: its name is not UTF-8';

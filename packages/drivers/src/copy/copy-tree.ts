@@ -1,81 +1,68 @@
-import {
-  chmodSync,
-  constants,
-  copyFileSync,
-  lchownSync,
-  lstatSync,
-  mkdirSync,
-  readlinkSync,
-  rmSync,
-  type Stats,
-  symlinkSync,
-  utimesSync,
-} from 'node:fs';
-import { dirname, isAbsolute, join } from 'node:path';
+import { isUtf8 } from 'node:buffer';
+import { mkdirSync, readlinkSync, realpathSync, rmSync, type Stats, symlinkSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { resultCodeOf } from '@idunn/kernel';
 import type { SyncPinned } from '@idunn/kernel/ownership';
-import { isErrno } from '../errors.ts';
-import { isDatabase, stampOf } from './catch-bytes.ts';
+import { isErrno, messageOf } from '../errors.ts';
+import { SIDE_FILES } from '../no-follow.ts';
+import { stampOf } from './catch-bytes.ts';
 import { copyDatabase } from './copy-database.ts';
-import { type CopyOrders, ODD_NAME } from './copy-orders.ts';
-import { damageOf } from './damage.ts';
-import { beside, pinSource, type SourceFile, sourceAt } from './source-file.ts';
-import { about, walk } from './walk.ts';
+import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
+import type { CopyOrders } from './copy-orders.ts';
+import { type CopyReport, LOSSES, OMISSIONS, WARNINGS } from './findings.ts';
+import { judgeDatabase } from './judge.ts';
+import { serverOf } from './servers.ts';
+import { beside, type SourceFile, sourceAt } from './source-file.ts';
+import { hasSideFile, isDatabase } from './sqlite-files.ts';
+import { about, type WalkedEntry, walk } from './walk.ts';
 
-/** A file that changes while it is copied is copied so often at most. */
-const ATTEMPTS = 3;
-const BESIDE_DATABASE = /^(.+)-(?:wal|shm|journal)$/s;
-
-/** Bytes of all files below a directory; stops counting past `limitBytes`. Nothing is followed out of it. */
-export function sizeOfTree(top: SyncPinned, limitBytes: number): number {
-  let bytes = 0;
-  for (const { status } of walk(top)) {
-    if (status.isFile()) bytes += status.size;
-    if (bytes > limitBytes) break;
-  }
-  return bytes;
+/** One store of files on its way into a copy. */
+interface TreeCopy {
+  readonly orders: CopyOrders;
+  readonly report: CopyReport;
+  /** The logs, indexes and journals of the databases that are copied already. */
+  readonly sideFiles: Set<string>;
 }
 
 /**
  * Copies a directory as it is just then, while its program may write: a file that goes meanwhile is left out, and a
- * SQLite database is copied at one moment. Sockets, fifos and devices are left out. So are links that lead outside,
- * unless the copy is to be kept. `onFlaw` hears of each file that is not copied faithfully.
+ * SQLite database is copied at one moment. Links that lead outside are left out, unless the copy is to be kept. The
+ * report hears of everything that is not copied faithfully.
  */
-export async function copyTree(
-  top: SyncPinned,
-  to: string,
-  orders: CopyOrders,
-  onFlaw: (path: string, flaw: string) => void,
-): Promise<void> {
-  const { limitBytes, isKept = false } = orders;
-  const modes: (readonly [path: string, mode: number])[] = [];
-  let left = limitBytes;
-  for (const { name, path, status } of walk(top, (odd) => onFlaw(odd, ODD_NAME))) {
-    const target = join(to, path);
+export async function copyTree(top: SyncPinned, store: string, orders: CopyOrders, report: CopyReport): Promise<void> {
+  const tree: TreeCopy = { orders, report, sideFiles: new Set() };
+  const directories: (readonly [status: Stats, target: string])[] = [];
+  let left = orders.limitBytes;
+  for (const entry of walk(top, (odd) => report.flaws.add(join(store, odd), LOSSES.oddName))) {
+    const { status } = entry;
+    const path = join(store, entry.path);
+    const target = join(orders.to, path);
     left -= status.isFile() ? status.size : 0;
     if (left < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);
     try {
       if (status.isDirectory()) {
-        mkdirSync(target, { mode: status.mode | 0o700 });
-        modes.push([target, status.mode]);
-      } else if (status.isSymbolicLink()) {
-        const aim = readlinkSync(name);
-        if (isKept || staysInside(aim, path)) symlinkSync(aim, target);
-      } else if (status.isFile()) {
-        const flaw = await copyFile(sourceAt(name, orders), target, status.mode, isKept);
-        if (flaw !== null) onFlaw(path, flaw);
-      }
-      ownLike(status, target);
+        mkdirSync(target, { mode: 0o700 });
+        directories.push([status, target]);
+      } else if (status.isSymbolicLink()) copyLink(tree, entry, path);
+      else if (status.isFile()) await copyFile(tree, entry, path);
+      else report.flaws.add(path, OMISSIONS.special);
     } catch (error) {
-      if (!isErrno(error, 'ENOENT')) throw about(join(readlinkSync(top.path), path), error);
+      if (!isErrno(error, 'ENOENT')) throw about(join(readlinkSync(top.path), entry.path), error);
     }
   }
-  for (const [path, mode] of modes.toReversed()) chmodSync(path, mode);
+  for (const [status, target] of directories.toReversed()) makeLike(status, target);
 }
 
-/** As root, a copy belongs to whom the original does: the program may become that user. */
-export function ownLike({ uid, gid }: Stats, copy: string): void {
-  if (process.geteuid?.() === 0) lchownSync(copy, uid, gid);
+function copyLink({ orders, report }: TreeCopy, entry: WalkedEntry, path: string): void {
+  const bytes = readlinkSync(entry.name, 'buffer');
+  const aim = bytes.toString();
+  if (orders.isKept !== true && !staysInside(aim, entry.path)) return;
+  if (!isUtf8(bytes)) return report.flaws.add(path, LOSSES.oddName, `a link to ${aim}`);
+  symlinkSync(aim, join(orders.to, path));
+  makeLike(entry.status, join(orders.to, path));
+  const leads = [orders.from, realpathSync(orders.from)].map((root) => relative(root, resolve(root, path, '..', aim)));
+  const isHeld = orders.stores.some((store) => leads.some((one) => `${one}/`.startsWith(`${store.path}/`)));
+  if (!isHeld) report.flaws.add(path, OMISSIONS.linkOut, `to ${aim}`);
 }
 
 function staysInside(aim: string, path: string): boolean {
@@ -83,50 +70,58 @@ function staysInside(aim: string, path: string): boolean {
   return !isAbsolute(aim) && leads !== '..' && !leads.startsWith('../');
 }
 
-/**
- * A database together with what lies beside it; by its bytes where SQLite cannot read it, as one that is encrypted.
- * Answers the flaw of the copy, if it has one.
- */
-async function copyFile(file: SourceFile, target: string, mode: number, checks: boolean): Promise<string | null> {
-  const name = BESIDE_DATABASE.exec(file.name)?.[1];
-  if (
-    name !== undefined &&
-    lstatSync(name, { throwIfNoEntry: false })?.isFile() === true &&
-    isDatabase({ ...file, name })
-  )
-    return null;
-  if (!isDatabase(file)) return copySettled(file, target) ? null : 'kept changing while it was copied';
-  // A link of such a name may have been copied a moment ago, and would be written through.
-  for (const ending of ['-wal', '-journal']) rmSync(`${target}${ending}`, { force: true });
+async function copyFile(tree: TreeCopy, { name, status }: WalkedEntry, path: string): Promise<void> {
+  const { orders, report } = tree;
+  const file = sourceAt(name, orders);
+  if (tree.sideFiles.delete(path) && !isOtherFile(file)) return;
+  const server = serverOf(name, status.size);
+  if (server !== null) report.servers.add(dirname(path), server);
+  if (status.nlink > 1) report.flaws.add(path, OMISSIONS.hardLink);
+  if (keptMode(status.mode, false) !== (status.mode & 0o7777)) report.flaws.add(path, OMISSIONS.setId);
+  const isDeclared = orders.stores.some((store) => store.kind === 'sqlite' && store.path === path);
+  if (isDeclared || isDatabase(file)) {
+    await copyInnerDatabase(tree, file, path, isDeclared);
+    for (const side of SIDE_FILES) tree.sideFiles.add(`${path}${side}`);
+    makeLike(status, join(orders.to, path));
+  } else if (!copySettled(file, join(orders.to, path))) report.flaws.add(path, LOSSES.changing);
+}
+
+/** Whether a file that is named like one of SQLite's beside a database is there, and something else. */
+function isOtherFile(file: SourceFile): boolean {
+  const side = SIDE_FILES.find((ending) => file.name.endsWith(ending)) ?? '-wal';
+  const before = stampOf(file);
+  // SQLite makes and deletes its own at any time.
+  return (
+    !hasSideFile({ ...file, name: file.name.slice(0, -side.length) }, side) &&
+    before !== 'missing' &&
+    stampOf(file) === before
+  );
+}
+
+/** A declared database is judged with the whole state. No other can fail a copy: it may be anybody's upload. */
+async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string, isDeclared: boolean): Promise<void> {
+  const { orders, report } = tree;
+  const target = join(orders.to, path);
+  let how: 'exact' | 'consistent';
   try {
-    await copyDatabase(file, target);
-    const damage = checks ? damageOf(target) : null;
-    chmodSync(target, mode);
-    return damage === null ? null : `is a damaged database: ${damage}`;
+    how = await copyDatabase(file, target, isDeclared);
   } catch (unreadable) {
     if (resultCodeOf(unreadable) === null) throw unreadable;
-    for (const ending of ['', '-wal', '-journal']) {
-      rmSync(`${target}${ending}`, { force: true });
-      copyBytes(beside(file, ending), `${target}${ending}`);
-    }
-    return 'is copied by its bytes: SQLite cannot read it';
-  }
-}
-
-/** False if the file changed during every attempt. The last copy stays: of a log that only grows, it is a prefix. */
-function copySettled(file: SourceFile, target: string): boolean {
-  for (let attempt = 1; ; attempt++) {
-    const before = stampOf(file);
+    for (const ending of ['', ...SIDE_FILES]) rmSync(`${target}${ending}`, { force: true });
     copyBytes(file, target);
-    if (stampOf(file) === before) return true;
-    if (attempt === ATTEMPTS) return false;
-    rmSync(target, { force: true });
+    for (const side of ['-wal', '-journal'] as const) {
+      if (hasSideFile(file, side)) copyBytes(beside(file, side), `${target}${side}`);
+    }
+    return report.flaws.add(path, LOSSES.unreadable);
   }
-}
-
-function copyBytes(file: SourceFile, target: string): void {
-  using pinned = pinSource(file);
-  if (pinned === null) return;
-  copyFileSync(pinned.path, target, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
-  utimesSync(target, pinned.status.atime, pinned.status.mtime);
+  if (orders.isKept !== true || isDeclared) return;
+  try {
+    const verdict = judgeDatabase(target);
+    if (verdict.kind === 'doubtful') report.warnings.add(path, WARNINGS.doubtful, verdict.because);
+    if (verdict.kind !== 'damaged') return;
+    if (how === 'exact') report.warnings.add(path, WARNINGS.damaged, verdict.because);
+    else report.flaws.add(path, LOSSES.damaged, verdict.because);
+  } catch (error) {
+    report.warnings.add(path, WARNINGS.doubtful, messageOf(error));
+  }
 }

@@ -141,6 +141,21 @@ test('a copy of a WAL database leaves its log and its index as they are, though 
   assert.deepEqual(readFileSync(`${place.file}-wal`), before);
 });
 
+test('no copy makes a file beside a database, whatever its program has left there', async (t) => {
+  for (const missing of [['-shm'], ['-wal', '-shm']]) {
+    const place = new Place(t);
+    await end(await place.writer('wal'));
+    if (missing.includes('-wal')) momentOf(place.file);
+    for (const side of missing) rmSync(`${place.file}${side}`, { force: true });
+    const before = readdirSync(join(place.from, 'data'));
+    for (const store of [db, { ...files, path: 'data' }]) {
+      const { to } = await place.copy([store], 1e9, { isKept: true });
+      assert.deepEqual([readdirSync(join(place.from, 'data')), readdirSync(join(to, 'data'))], [before, ['app.db']]);
+      assert.ok(momentOf(join(to, db.path)) >= 0);
+    }
+  }
+});
+
 test('I1: the lease row of a copy names nobody, and belongs to no state', async (t) => {
   const place = new Place(t);
   const database = new DatabaseSync(place.file);
@@ -197,9 +212,10 @@ test('no store, and nothing beside a database, is read through a link', async (t
   writeFileSync(join(place.from, 'secret'), 'secret');
   writeFileSync(place.file, 'SQLite format 3\0 and no database');
   symlinkSync('../secret', `${place.file}-wal`);
-  for (const store of [files, { ...db, path: 'uploads/app.db' }, { ...files, path: 'data' }]) {
+  for (const store of [files, { ...db, path: 'uploads/app.db' }, db]) {
     assert.match(JSON.stringify((await place.copy([store])).answer), /"failed".*(through a link|not a regular file)/);
   }
+  assert.deepEqual(readdirSync(join((await place.copy([{ ...files, path: 'data' }])).to, 'data')), ['app.db']);
 });
 
 test('the copier reads with its user’s rights, and as root no hard link to another’s file', {

@@ -1,6 +1,8 @@
 import { constants, existsSync } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { refusal, refused } from '@idunn/kernel';
+import { must } from '../copies/attempt.ts';
 import { readNote, removeNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace } from '../copies/store-copier.ts';
 import { SIDE_FILES } from '../no-follow.ts';
@@ -66,14 +68,16 @@ export class FollowedDatabase {
     return (await stat(this.path)).size;
   }
 
-  /** Throws if SQLite finds it damaged, and it then begins anew. */
+  /** Throws if its file is damaged, and it then begins anew. */
   async check(signal: AbortSignal): Promise<void> {
     const isEmpty = (await stat(this.path)).size === 0;
-    const damage = isEmpty ? null : await inspect({ kind: 'check', file: this.path }, this.#means.timers, signal);
-    this.isChecked = damage === null;
-    if (damage === null) return;
+    const verdict = isEmpty ? null : await inspect({ kind: 'check', file: this.path }, this.#means.timers, signal);
+    this.isChecked = verdict?.kind !== 'damaged';
+    if (verdict?.kind !== 'damaged') return;
     await this.#drop();
-    throw new Error(`the copy is damaged: ${damage}`);
+    const { id, service } = this.#store;
+    const reason = `The database ${id} of ${service} cannot be fetched: the copy is damaged: ${verdict.because}.`;
+    must(refused(refusal('copy-unfetched', reason, { remedy: refusal('database-damaged', reason).remedy })));
   }
 
   async #drop(): Promise<void> {

@@ -1,28 +1,40 @@
 import { createReadStream, readSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { damageOf } from '../copy/damage.ts';
+import type { DatabaseVerdict } from '@idunn/kernel';
+import { judgeDatabase } from '../copy/judge.ts';
 import { openDatabase } from '../no-follow.ts';
 import { openPiece, type Page, type Pages } from './piece.ts';
 
-export type Inspection =
-  /** `unmarks`: it is to be used outside the region. */
-  | { readonly kind: 'check'; readonly file: string; readonly unmarks?: boolean }
-  /** `file` is a restored copy, `source` a database that nobody writes, or a full piece. */
-  | { readonly kind: 'compare-database' | 'compare-piece'; readonly file: string; readonly source: string };
+export interface Check {
+  readonly kind: 'check';
+  readonly file: string;
+  /** It is to be used outside the region. */
+  readonly unmarks?: boolean;
+}
+
+export interface Comparison {
+  readonly kind: 'compare-database' | 'compare-piece';
+  /** A restored copy. */
+  readonly file: string;
+  /** A database that nobody writes, or a full piece. */
+  readonly source: string;
+}
 
 const WAIT_MS = 5_000;
 const READ_BYTES = 1_048_576;
 
-/** What is wrong; `null` if nothing. It blocks, and opens databases, so it runs in a process of its own. */
-export async function faultOf(orders: Inspection): Promise<string | null> {
+/** It blocks, and opens databases, so it runs in a process of its own. */
+export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
+  const verdict = judgeDatabase(file, 'quick');
+  if (verdict.kind === 'damaged' || unmarks !== true) return verdict;
+  using database = openDatabase(file, 0);
+  database.exec('DROP TABLE IF EXISTS idunn_mark');
+  return verdict;
+}
+
+/** How the two differ; `null` if in nothing. It runs in that process too. */
+export async function differenceOf(orders: Comparison): Promise<string | null> {
   switch (orders.kind) {
-    case 'check': {
-      const damage = damageOf(orders.file, 'quick');
-      if (damage !== null || orders.unmarks !== true) return damage;
-      using database = openDatabase(orders.file, 0);
-      database.exec('DROP TABLE IF EXISTS idunn_mark');
-      return null;
-    }
     case 'compare-piece': {
       await using piece = await openPiece(createReadStream(orders.source));
       return await difference(orders.file, piece.head.pages * piece.head.pageBytes, piece.pages);

@@ -2,13 +2,14 @@
 import { constants, setPriority } from 'node:os';
 import { json } from 'node:stream/consumers';
 import { messageOf } from '../errors.ts';
-import { faultOf, type Inspection } from './inspection.ts';
+import { type Check, type Comparison, differenceOf, verdictOf } from './inspection.ts';
 
-const orders = (await json(process.stdin)) as Inspection;
+const orders = (await json(process.stdin)) as Check | Comparison;
 // Nobody waits for a comparison, and it reads the whole database.
 if (orders.kind !== 'check') setPriority(constants.priority.PRIORITY_LOW);
-const answer = await faultOf(orders).then(
-  (fault) => ({ kind: 'done', fault }),
+const follow = async (): Promise<unknown> => (orders.kind === 'check' ? verdictOf(orders) : await differenceOf(orders));
+const answer = await follow().then(
+  (found) => ({ kind: 'done', found }),
   (error: unknown) => ({ kind: 'failed', because: messageOf(error) }),
 );
 process.stdout.write(JSON.stringify(answer));

@@ -1,19 +1,21 @@
 import { open } from 'node:fs/promises';
-import type { Timers } from '@idunn/kernel';
+import type { DatabaseVerdict, Timers } from '@idunn/kernel';
 import { runProgram } from '../copy/run-program.ts';
 import { endOf, newestChain } from './chain.ts';
-import type { Inspection } from './inspection.ts';
+import type { Check, Comparison } from './inspection.ts';
 import { applyPiece, type PieceShelf, type StoredPiece } from './shelf.ts';
 
 const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
 const INSPECTION_LIMIT_MS = 6 * 3_600_000;
 
-/** What a process of its own finds wrong with a database that nobody writes; `null` if nothing. */
-export async function inspect(orders: Inspection, timers: Timers, signal: AbortSignal): Promise<string | null> {
+/** What a process of its own finds in a database that nobody writes: a verdict, or a difference if there is one. */
+export async function inspect(orders: Check, timers: Timers, signal: AbortSignal): Promise<DatabaseVerdict>;
+export async function inspect(orders: Comparison, timers: Timers, signal: AbortSignal): Promise<string | null>;
+export async function inspect(orders: Check | Comparison, timers: Timers, signal: AbortSignal): Promise<unknown> {
   const site = { activation: 'database-copies', timers, signal, limitMs: INSPECTION_LIMIT_MS };
-  const answer = await runProgram<{ kind: 'done'; fault: string | null }>(INSPECTOR, orders, site);
+  const answer = await runProgram<{ kind: 'done'; found: unknown }>(INSPECTOR, orders, site);
   if (answer.kind === 'failed') throw new Error(`${orders.file} could not be inspected: ${answer.because}`);
-  return answer.fault;
+  return answer.found;
 }
 
 /** Makes the file of a chain that begins with a full piece, and answers its size. */

@@ -92,7 +92,19 @@ async function proveIfDue(means: Means, store: StorePlace, sent: Sent, signal: A
   }
 }
 
-/** Restores a position from the bucket and compares every page. The pages then become the next full piece. */
+/** A true copy of a damaged database is refused too. That must show while its home can still mend it. */
+async function checkAsFailover(means: Means, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
+  const verdict = await inspect({ kind: 'check', file }, means.timers, signal);
+  const named = `The database ${store.id} of ${store.service}`;
+  if (verdict.kind === 'doubtful') {
+    means.warn?.(`${named} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);
+  } else if (verdict.kind === 'damaged') {
+    const reason = `${named} is damaged, so a failover or a move would refuse it: ${verdict.because}.`;
+    means.alarm(store.service, refusal('database-damaged', reason));
+  }
+}
+
+/** Restores a position from the bucket, compares every page, and checks it. The pages become the next full piece. */
 async function prove(means: Means, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
   const { guard, timers } = means;
   const { shelf, order } = sent;
@@ -110,7 +122,7 @@ async function prove(means: Means, store: StorePlace, sent: Sent, signal: AbortS
     );
     if (fault === null) {
       if (!chain.every(isFull)) await shelf.store(nameOf({ from: 0, to: position }), source, signal);
-      return;
+      return await checkAsFailover(means, store, file, signal);
     }
     await guard.ask('renew', order);
     for (const path of [source, file]) await rename(path, `${path}.differing`);

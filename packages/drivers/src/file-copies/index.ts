@@ -1,3 +1,3 @@
 export { startCleanUp } from './clean-up.ts';
 export { createFileCopies, type FileCopiesPorts } from './file-copies.ts';
-export { fetchFilesAt } from './moment.ts';
+export { type FetchedFiles, fetchFilesAt } from './moment.ts';

@@ -1,17 +1,32 @@
+import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BlobBucket, KEYS } from '@idunn/region';
+import { LOSSES, newReport } from '../copy/findings.ts';
+import { serverOf } from '../copy/servers.ts';
 import { messageOf } from '../errors.ts';
 import { Digests } from './digests.ts';
-import { type FileList, found, Lists } from './lists.ts';
+import { type FileList, filesOf, found, Lists } from './lists.ts';
 import { mirror, treeIn } from './mirror.ts';
+import { shown } from './scan.ts';
 
 export interface FilesMoment {
   readonly service: string;
   /** Of a store of kind `files`. */
   readonly id: string;
+  /** Where the store lies in its state, for the texts of flaws. */
+  readonly path: string;
   readonly atMs: number;
   /** An empty private directory. */
   readonly work: string;
+}
+
+export interface FetchedFiles {
+  readonly path: string;
+  readonly storedMs: number;
+  /** As those of a backup. */
+  readonly flaws: readonly string[];
+  /** It holds the files of a database server, copied while that ran. */
+  readonly hasServer: boolean;
 }
 
 /** Makes a store of files as its last list before a moment has it, from the latest stamp that reaches back so far. */
@@ -19,7 +34,7 @@ export async function fetchFilesAt(
   bucket: BlobBucket,
   moment: FilesMoment,
   signal: AbortSignal,
-): Promise<Outcome<{ readonly path: string; readonly storedMs: number }>> {
+): Promise<Outcome<FetchedFiles>> {
   const { service, id, atMs, work } = moment;
   try {
     const stamps = (found(await bucket.folders(KEYS.stamps(service))) ?? []).map((name) => Number.parseInt(name, 10));
@@ -27,7 +42,7 @@ export async function fetchFilesAt(
       const list = await lastBefore(new Lists(bucket, moment, stamp), atMs, signal);
       if (list === null) continue;
       await mirror({ bucket, digests: new Digests(work), signal }, work, list.entries);
-      return ok({ path: treeIn(work), storedMs: list.untilMs });
+      return ok({ path: treeIn(work), storedMs: list.untilMs, ...flawsOf(list, moment) });
     }
     const reason = `The bucket has no copy of ${id} of ${service} from ${new Date(atMs).toISOString()} or before.`;
     return refused(refusal('copy-missing', reason));
@@ -35,6 +50,17 @@ export async function fetchFilesAt(
     const reason = `The files of the store ${id} of ${service} were not fetched: ${messageOf(error)}.`;
     return refused(refusal('files-not-fetched', reason));
   }
+}
+
+function flawsOf({ entries }: FileList, store: FilesMoment): Pick<FetchedFiles, 'flaws' | 'hasServer'> {
+  const { flaws, servers } = newReport();
+  for (const file of filesOf(entries)) {
+    const path = shown(file.path);
+    const server = serverOf(join(treeIn(store.work), path), file.size);
+    if (server !== null) servers.add(join(store.path, dirname(path)), server);
+    if (file.torn === true) flaws.add(join(store.path, path), LOSSES.changing);
+  }
+  return { flaws: [...servers.texts, ...flaws.texts], hasServer: servers.texts.length > 0 };
 }
 
 /** By bisection: a store that is copied continuously has a list for every second. */

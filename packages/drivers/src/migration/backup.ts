@@ -4,7 +4,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type BackupFile, fileNameOf } from '../backup/directory.ts';
 import type { BackupDriver } from '../backup/driver.ts';
 import { stateOf } from '../backup/restore.ts';
-import { ODD_NAME } from '../copy/copy-orders.ts';
+import { LOSSES } from '../copy/findings.ts';
 import { unlinkIfThere } from '../files.ts';
 
 export interface BackupPlace {
@@ -39,7 +39,7 @@ export async function backUpFor(
     return refused({ ...taken.refusal, remedy: `Remove the cause, and run idunn up ${target} again.` });
   }
   // Other flaws are those of a state that is being written, or were in it before.
-  const lacking = taken.ok ? taken.value.manifest.flaws.filter((flaw) => flaw.endsWith(ODD_NAME)) : [];
+  const lacking = taken.ok ? taken.value.manifest.flaws.filter((flaw) => flaw.endsWith(LOSSES.oddName)) : [];
   if (lacking.length === 0) return taken;
   await unlinkIfThere(file);
   const reason = `A backup would not hold all of the state of ${target}: ${lacking.join('; ')}.`;

@@ -52,7 +52,7 @@ export async function rehearseChange(
     if (!taken.ok) return taken;
     // The row of a state that nobody wrote may say the schema of an earlier candidate.
     const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
-    const unpacked = await backup.verify({ id, plan: accepting, file: taken.value.file }, signal);
+    const unpacked = await backup.unpack({ id, plan: accepting, file: taken.value.file }, signal);
     if (!unpacked.ok) return unpacked;
     const isFresh = change.migrations.length === 0;
     const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);

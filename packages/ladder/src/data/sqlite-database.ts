@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { backup, DatabaseSync } from 'node:sqlite';
+import { verdictOn } from '@idunn/kernel';
 import type { Watermark } from './watermark.ts';
 
 /** Which tables tell where the data stands. */
@@ -63,10 +64,10 @@ function setJournal(file: string, mode: 'DELETE' | 'WAL'): void {
   }
 }
 
-/** What SQLite finds wrong with it; `null` when nothing. */
+/** What is wrong with the structure of its file; `null` when nothing. */
 export function damageOf(database: DatabaseSync): string | null {
-  const found = database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'];
-  return found === 'ok' ? null : String(found);
+  const verdict = verdictOn(database, 'quick');
+  return verdict.kind === 'damaged' ? verdict.because : null;
 }
 
 /** Where the data stands, by the tables that the application names. */

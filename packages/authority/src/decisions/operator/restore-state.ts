@@ -28,10 +28,11 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const backup = yield* attempt(e, effect, verifying);
   const taking = yield* takeToStop(tx, e);
   const restore = intentOf(e, plan, backup, claimedEpoch);
+  const doubt = backup.unverified === true ? ', in which a running server’s files may not be consistent' : '';
   return {
     ...taking,
     state: { phase: 'stopping', plan: digest, gone: false, restore },
-    entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}` }],
+    entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}${doubt}` }],
     target: { ...taking.target, highestEpoch: restore.epoch },
   };
 }

@@ -2,6 +2,7 @@ import { fstatSync, lstatSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { resultCodeOf } from '@idunn/kernel';
 import { openDatabase, pinDirectory, pinFile } from '../../no-follow.ts';
 import { Turns } from '../../turns.ts';
 import type { DatabaseFiles } from './log.ts';
@@ -13,6 +14,9 @@ export interface DatabasePlace {
 
 /** SQLite waits in this process's one thread, so only briefly. */
 const BUSY_MS = 20;
+const SQLITE_NOTADB = 26;
+const UNREADABLE =
+  'it is encrypted or no SQLite database; only a store of kind "files" can hold such a file in a region';
 
 /**
  * POSIX locks of a process fall when it closes any descriptor of the file. So nothing else uses a database while its
@@ -82,7 +86,7 @@ export class OpenDatabase {
       } catch (error) {
         keeper.close();
         await Promise.all(handles.map((handle) => handle.close()));
-        throw error;
+        throw resultCodeOf(error) === SQLITE_NOTADB ? new Error(UNREADABLE) : error;
       }
     });
   }

@@ -32,6 +32,12 @@ export const copiesErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'database-damaged': {
+    reason: 'The file of a service’s database is damaged, and so is its copy. A failover or a move would refuse it.',
+    remedy: 'On its home, run idunn restore --at with a time before the damage, or repair it with .recover of sqlite3.',
+    blame: 'system',
+    retry: 'final',
+  },
   'copy-unproven': {
     reason: 'A copy could not be restored and compared with its data.',
     remedy: 'The comparison needs the bucket, and free disk space of twice the size of the database. Run idunn doctor.',

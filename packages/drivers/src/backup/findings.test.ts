@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  chmodSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { isOmission, LOSSES, OMISSIONS } from '../copy/findings.ts';
+import { asProgram, cipherText, PECULIAR } from '../copy/testing/databases.ts';
+import { readManifest } from './read-archive.ts';
+import { backupSite } from './testing/site.ts';
+import { describe } from './testing/trees.ts';
+
+function write(top: string, files: Readonly<Record<string, string | Uint8Array>>): void {
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(top, path)), { recursive: true });
+    writeFileSync(join(top, path), bytes);
+  }
+}
+
+test('what a backup does not keep is named in its manifest, and many of one kind hide no other', async (t) => {
+  const { uploads, root, take, restore } = backupSite(t);
+  write(uploads, { first: 'text', tool: 'text' });
+  chmodSync(join(uploads, 'tool'), 0o4755);
+  for (let count = 10; count < 40; count++) linkSync(join(uploads, 'first'), join(uploads, `link-${count}`));
+  symlinkSync('/mnt/big disk', join(uploads, 'photos'));
+  symlinkSync('../app.db', join(uploads, 'database'));
+  symlinkSync(join(root, 'uploads/first'), join(uploads, 'latest'));
+  execFileSync('mkfifo', [join(uploads, 'queue')]);
+  const { file } = await take();
+  assert.equal((await restore(file)).keptIn.length, 1, 'no byte is lacking, so the old files need not stay');
+  assert.deepEqual((await readManifest(file)).flaws.slice(9), [
+    `uploads/link-18 ${OMISSIONS.hardLink}`,
+    `each of 21 more ${OMISSIONS.hardLink}`,
+    `uploads/photos (to /mnt/big disk) ${OMISSIONS.linkOut}`,
+    `uploads/queue ${OMISSIONS.special}`,
+    `uploads/tool ${OMISSIONS.setId}`,
+  ]);
+  symlinkSync(Buffer.from('caf\xe9', 'latin1'), join(uploads, 'odd'));
+  const losses = (await take()).manifest.flaws.filter((flaw) => !isOmission(flaw));
+  assert.deepEqual(losses, [`uploads/odd (a link to caf\uFFFD) ${LOSSES.oddName}`]);
+});
+
+test('the files of a database server are unverified if it may have run', async (t) => {
+  const { uploads, take, check } = backupSite(t);
+  write(uploads, { 'stopped/PG_VERSION': '17', 'stopped/mongod.lock': '', 'stopped/CURRENT': 'text' });
+  assert.equal((await take()).manifest.unverified, undefined);
+  write(uploads, { 'a/PG_VERSION': '17', 'a/postmaster.pid': '1', 'b/ibtmp1': '', 'c/mongod.lock': '1' });
+  write(uploads, { 'd/appendonlydir/appendonly.aof.manifest': '' });
+  const { manifest } = await check((await take()).file);
+  assert.equal(manifest.unverified, true);
+  assert.match(manifest.flaws.join('\n'), /a holds.*pg_dump.*\n.*b holds.*MySQL.*\n.*c holds.*Mongo.*\n.*Redis/);
+  const stopped = (await take(false)).manifest;
+  assert.deepEqual([stopped.unverified, stopped.flaws], [undefined, []]);
+});
+
+test('a database that only its program can check is backed up and restored, with a warning', async (t) => {
+  const { root, uploads, take, restore } = backupSite(t);
+  const log = Buffer.concat([Buffer.from('377f0682', 'hex'), cipherText(4_148, 1)]);
+  write(root, { 'app.db': cipherText(8_192), 'app.db-wal': log });
+  asProgram(join(uploads, 'people.db'), PECULIAR['an index on its own lower()'] ?? '');
+  const { file, manifest } = await take();
+  assert.deepEqual(manifest.flaws, []);
+  assert.match(manifest.warnings?.join('\n') ?? '', /people.db .*by_name.*\napp.db \(it seems to be encrypted/);
+  write(root, { 'app.db': cipherText(8_192, 2), 'app.db-wal': '' });
+  await restore(file);
+  assert.deepEqual(
+    [readFileSync(join(root, 'app.db')), readFileSync(join(root, 'app.db-wal'))],
+    [cipherText(8_192), log],
+  );
+});
+
+const mounts = {
+  skip: spawnSync('unshare', ['-m', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status !== 0 && 'needs root',
+};
+
+test('I7: a restore that the state’s disk has no room for is refused, and a backup warns', mounts, async (t) => {
+  const { root, uploads, take, check, verify, restore } = backupSite(t, (point) => {
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=8M,nr_inodes=100', 'tmpfs', point]);
+    return () => void execFileSync('umount', ['--lazy', point]);
+  });
+  write(uploads, { 'deep/photo': cipherText(2_000_000), holes: 'text' });
+  truncateSync(join(uploads, 'holes'), 20_000_000);
+  const before = describe(uploads);
+  const { file, manifest } = await take();
+  assert.equal(manifest.warnings, undefined);
+  write(root, { filler: cipherText(4_000_000) });
+  assert.match(JSON.stringify(await verify(file)), /backup-no-space.*bytes beside the old state/);
+  assert.deepEqual(readdirSync(root).toSorted(), ['filler', 'uploads']);
+  for (const one of [await take(), await check(file)])
+    assert.match(one.manifest.warnings?.[0] ?? '', /would be refused/);
+  rmSync(join(root, 'filler'));
+  write(root, Object.fromEntries(Array.from({ length: 85 }, (_, count) => [`many/${count}`, ''])));
+  assert.match(JSON.stringify(await verify(file)), /backup-no-space.*inodes/);
+  rmSync(join(root, 'many'), { recursive: true });
+  await restore(file);
+  assert.deepEqual(describe(uploads).toSorted(), before.toSorted());
+});

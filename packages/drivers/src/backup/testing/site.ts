@@ -1,0 +1,51 @@
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { must, SAMPLE_BUILD } from '@idunn/authority/testing';
+import { systemTimers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { StateContract } from '@idunn/release';
+import { createSqliteLease } from '../../sqlite-lease/driver.ts';
+import { createBackupDriver } from '../driver.ts';
+import { STORES } from './state.ts';
+
+/** The real driver over the state of an unmodified program. `prepare` gets the empty root, and answers its undoing. */
+export function backupSite(t: TestContext, prepare?: (root: string) => () => void) {
+  const top = mkdtempSync(join(tmpdir(), 'idunn backup '));
+  const root = join(top, 'state');
+  mkdirSync(root);
+  const undo = prepare?.(root);
+  mkdirSync(join(root, 'uploads'));
+  const lease = createSqliteLease();
+  t.after(async () => {
+    await lease.close();
+    undo?.();
+    await removeTree(top);
+  });
+  const state = { ...SAMPLE_BUILD.plan.state, root, stores: STORES, lease: 'file' } as StateContract;
+  const plan = { ...SAMPLE_BUILD.plan, state };
+  const options = { scratch: join(top, 'scratch'), lease, timers: systemTimers, directoryOf: async () => top };
+  const driver = createBackupDriver({ ...options, log: (text) => t.diagnostic(text) });
+  const { fleet, target, launch, source } = plan;
+  const taken = { kind: 'manual', takenAt: new Date(0).toISOString(), actor: 'ada', reason: null } as const;
+  const about = { fleet, target, revision: source.commit, ...taken };
+  let count = 0;
+  return {
+    top,
+    root,
+    uploads: join(root, 'uploads'),
+    take: async (isLive = true) => {
+      const id = `backup-${++count}`;
+      return must(await driver.take({ id, state, launch, file: join(top, id), about, isLive }, t.signal));
+    },
+    check: async (file: string) => must(await driver.check({ id: 'check', file, state }, t.signal)),
+    verify: (file: string) => driver.verify({ id: 'verify', plan, file }, t.signal),
+    restore: async (file: string) => {
+      const request = { id: `restore-${++count}`, plan, file };
+      const backup = must(await driver.verify(request, t.signal));
+      const asked = { ...request, ...backup, epoch: count, over: null, actor: 'ada', askedAtMs: count };
+      return must(await driver.replace(asked, t.signal));
+    },
+  };
+}

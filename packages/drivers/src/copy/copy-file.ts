@@ -1,0 +1,42 @@
+import { chmodSync, constants, copyFileSync, lchownSync, lutimesSync, rmSync, type Stats } from 'node:fs';
+import { stampOf } from './catch-bytes.ts';
+import { pinSource, type SourceFile } from './source-file.ts';
+import { copySparse, isSparse } from './sparse.ts';
+
+/** A file that changes while it is copied is copied so often at most. */
+const ATTEMPTS = 3;
+
+/** False if the file changed during every attempt. The last copy stays: of a log that only grows, it is a prefix. */
+export function copySettled(file: SourceFile, target: string): boolean {
+  for (let attempt = 1; ; attempt++) {
+    const before = stampOf(file);
+    copyBytes(file, target);
+    if (stampOf(file) === before) return true;
+    if (attempt === ATTEMPTS) return false;
+    rmSync(target, { force: true });
+  }
+}
+
+/** Does nothing if the file has gone. */
+export function copyBytes(file: SourceFile, target: string): void {
+  using pinned = pinSource(file);
+  if (pinned === null) return;
+  if (isSparse(pinned.status)) copySparse(pinned.path, target);
+  else copyFileSync(pinned.path, target, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
+  makeLike(pinned.status, target);
+}
+
+/** Gives a copy the owner, mode and times of its original. */
+export function makeLike(status: Stats, copy: string): void {
+  ownLike(status, copy);
+  if (!status.isSymbolicLink()) chmodSync(copy, keptMode(status.mode, status.isDirectory()));
+  lutimesSync(copy, status.atime, status.mtime);
+}
+
+/** No setuid or setgid of a file is kept: after a restore the file may be another user's, or root's. */
+export const keptMode = (mode: number, isDirectory: boolean): number => mode & (isDirectory ? 0o3777 : 0o777);
+
+/** As root, a copy belongs to whom the original does: the program may become that user. */
+export function ownLike({ uid, gid }: Stats, copy: string): void {
+  if (process.geteuid?.() === 0) lchownSync(copy, uid, gid);
+}

@@ -1,0 +1,90 @@
+import type { DatabaseSync } from 'node:sqlite';
+import { resultCodeOf } from '../store/sqlite/faults.ts';
+
+/**
+ * Only `damaged` may refuse anything: the file's pages, trees or records are broken for every SQLite. `doubtful` is
+ * what may depend on the program's own functions, collations, modules, key or version of SQLite.
+ */
+export type DatabaseVerdict =
+  | { readonly kind: 'sound' }
+  | { readonly kind: 'damaged' | 'doubtful'; readonly because: string };
+
+const SQLITE_ERROR = 1;
+const SQLITE_READONLY = 8;
+const SQLITE_TOOBIG = 18;
+/** CORRUPT and NOTADB. */
+const BROKEN: ReadonlySet<number | null> = new Set([11, 26]);
+/** SQLite checks the pages first, and begins its report on them with this line. */
+const OF_THE_PAGES = /^\*\*\* in database \w+ \*\*\*\s*/;
+/** What it reports of a record that it cannot read. A virtual table may report the same of its own index. */
+const OF_A_RECORD = 'database disk image is malformed';
+/** In a plain schema, each index may have a finding that is no damage. */
+const FINDINGS_LIMIT = 10_000;
+/** SQLite checks the header of a record up to the last column of its table. */
+const COLUMNS = Array.from({ length: 64 }, (_, index) => `c${index}`).join();
+
+/**
+ * Rewrites the schema so that the same trees hold plain tables and indexes: no expression, collation, constraint or
+ * virtual table is left. `index_info` has rows for a table only if it is WITHOUT ROWID.
+ */
+const PLAIN_SCHEMA = `
+  DELETE FROM sqlite_schema WHERE coalesce(rootpage, 0) = 0;
+  UPDATE sqlite_schema SET sql = CASE
+    WHEN type = 'index' THEN format('CREATE INDEX "%w" ON "%w" (c0)', name, tbl_name)
+    WHEN EXISTS (SELECT 1 FROM pragma_index_info(sqlite_schema.name)) OR sql LIKE '%) WITHOUT ROWID'
+      THEN format('CREATE TABLE "%w" (${COLUMNS}, PRIMARY KEY (c0)) WITHOUT ROWID', name)
+    ELSE format('CREATE TABLE "%w" (${COLUMNS})', name) END`;
+
+/** Judges a program's database that nobody writes, and changes nothing. `quick` does not compare indexes with rows. */
+export function verdictOn(database: DatabaseSync, depth: 'full' | 'quick'): DatabaseVerdict {
+  const check = depth === 'full' ? 'integrity_check' : 'quick_check';
+  let because: string;
+  let isBroken = false;
+  try {
+    because = String(database.prepare(`PRAGMA ${check}(1)`).get()?.[check]);
+    if (because === 'ok') return { kind: 'sound' };
+    if (OF_THE_PAGES.test(because)) return { kind: 'damaged', because: damageIn(because) ?? because };
+    isBroken = because === OF_A_RECORD;
+  } catch (error) {
+    if (!isOfTheContent(error)) throw error;
+    [because, isBroken] = [error.message, BROKEN.has(resultCodeOf(error))];
+  }
+  const damage = damageOfStructure(database, isBroken ? because : null);
+  return damage === null ? { kind: 'doubtful', because } : { kind: 'damaged', because: damage };
+}
+
+/**
+ * SQLite's check stops at its first finding, or cannot begin. So it is repeated on a plain schema, in a transaction
+ * that is undone. A database that may only be read allows none, and gets the answer `ifReadOnly`.
+ */
+function damageOfStructure(database: DatabaseSync, ifReadOnly: string | null): string | null {
+  database.enableDefensive(false);
+  try {
+    database.exec(`PRAGMA writable_schema = ON; PRAGMA cache_spill = OFF; BEGIN; ${PLAIN_SCHEMA}`);
+    database.exec('PRAGMA writable_schema = RESET; PRAGMA writable_schema = ON');
+    for (const row of database.prepare(`PRAGMA quick_check(${FINDINGS_LIMIT})`).iterate()) {
+      const damage = damageIn(String(row['quick_check']));
+      if (damage !== null) return damage;
+    }
+    return null;
+  } catch (error) {
+    if (resultCodeOf(error) === SQLITE_READONLY) return ifReadOnly;
+    if (!isOfTheContent(error)) throw error;
+    return error.message;
+  } finally {
+    if (database.isTransaction) database.exec('ROLLBACK');
+    database.exec('PRAGMA writable_schema = RESET');
+  }
+}
+
+/** The first line of a finding on a plain schema, if that is one of the file's structure. */
+function damageIn(finding: string): string | null {
+  if (OF_THE_PAGES.test(finding)) return finding.replace(OF_THE_PAGES, '').split('\n')[0] ?? finding;
+  return finding === OF_A_RECORD ? finding : null;
+}
+
+/** Any other error tells of the disk or of a lock. */
+function isOfTheContent(error: unknown): error is Error {
+  const code = resultCodeOf(error);
+  return code === SQLITE_ERROR || code === SQLITE_TOOBIG || BROKEN.has(code);
+}
