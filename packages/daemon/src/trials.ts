@@ -61,9 +61,13 @@ export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck
     if (first?.trial === undefined) return [];
     const { driver, verb, trial } = first;
     const [check, does] = [`driver ${driver}`, `${verb} ${alike.map(({ target }) => target).join(', ')}`];
-    return trial.kind === 'usable'
-      ? [{ check, verdict: 'good', detail: `${does}; version ${trial.version}; proves ${trial.proves}`, remedy: null }]
-      : [{ check, verdict: 'bad', detail: `${does}; ${trial.because}`, remedy: trial.remedy }];
+    if (trial.kind !== 'usable') {
+      return [{ check, verdict: 'bad', detail: `${does}; ${trial.because}`, remedy: trial.remedy }];
+    }
+    const detail = `${does}; version ${trial.version}; proves ${trial.proves}`;
+    return trial.limit === undefined
+      ? [{ check, verdict: 'good', detail, remedy: null }]
+      : [{ check, verdict: 'note', detail: `${detail}; ${trial.limit}`, remedy: null }];
   });
 }
 

@@ -1,4 +1,10 @@
 /** What trying an outside system shows, for `doctor` and `setup`. */
 export type DriverTrial =
-  | { readonly kind: 'usable'; readonly version: string; readonly proves: string }
+  | {
+      readonly kind: 'usable';
+      readonly version: string;
+      readonly proves: string;
+      /** What an operator of this machine might expect, and does not get. */
+      readonly limit?: string;
+    }
   | { readonly kind: 'missing' | 'unusable'; readonly because: string; readonly remedy: string };

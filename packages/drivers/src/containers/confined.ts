@@ -23,7 +23,9 @@ export function confined({ network, mounts, devices, limits }: ContainerGrants):
     NetworkMode: network,
     ReadonlyRootfs: true,
     CapDrop: ['ALL'],
-    SecurityOpt: ['no-new-privileges'],
+    // SELinux denies a labelled container the machine's files. Relabelling them would change the system's libraries and
+    // the operator's directories, and would still not open Idunn's sockets. Without SELinux the option does nothing.
+    SecurityOpt: ['no-new-privileges', ...(mounts.length === 0 ? [] : ['label=disable'])],
     RestartPolicy: { Name: 'no' },
     Tmpfs: { '/tmp': 'rw,exec,nosuid,nodev,mode=1777' },
     Mounts: mounts.map(({ source, destination, writable }) => ({

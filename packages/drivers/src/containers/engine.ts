@@ -12,7 +12,7 @@ import {
   imageListSchema,
   imageSchema,
   listSchema,
-  rootlessSchema,
+  securitySchema,
 } from './model.ts';
 
 /** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
@@ -36,12 +36,16 @@ export class ContainerEngine {
     });
   }
 
+  security(): Promise<Outcome<z.infer<typeof securitySchema>>> {
+    return this.#read({ method: 'GET', path: '/info' }, securitySchema);
+  }
+
   /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */
   async userOf({ uid, gid }: { readonly uid: number; readonly gid: number }): Promise<Outcome<string>> {
     if (statSync(this.socket, { throwIfNoEntry: false })?.uid !== uid) return ok(`${uid}:${gid}`);
     // The socket of root's engine may have been given to the user, too.
-    const rootless = await this.#read({ method: 'GET', path: '/info' }, rootlessSchema);
-    return rootless.ok ? ok(rootless.value ? '0:0' : `${uid}:${gid}`) : rootless;
+    const security = await this.security();
+    return security.ok ? ok(security.value.isRootless ? '0:0' : `${uid}:${gid}`) : security;
   }
 
   /** By `NAME@sha256:…` or by its id; `null` if the engine does not have it. */

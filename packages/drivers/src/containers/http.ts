@@ -3,8 +3,13 @@ import { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { messageOf } from '../errors.ts';
 
-/** Docker 20.10 and Podman 4 speak it, and so do their successors. */
-const API = '/v1.41';
+/**
+ * Docker 20.10 and Podman 4 speak 1.41 at most, and Docker 29.0 to 29.2 speaks 1.44 at least. For Idunn's calls the two
+ * differ in one thing: from 1.44 on, the mounts below a read-only mount are read-only too.
+ */
+const API_MINOR = { older: 41, newer: 44 };
+const TOO_OLD = /client version (\S+) is too old/;
+const TOO_NEW = /client version \S+ is too new/;
 /** How long an engine may be silent in a call that has no signal of its own. */
 const SILENCE_MS = 60_000;
 
@@ -27,16 +32,30 @@ export async function call<T>(
   read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<Outcome<T>> {
   try {
-    const answer = await send(socket, asked);
+    const answer = await send(socket, { ...asked, path: `/v${await versionFor(socket, asked)}${asked.path}` });
     const { statusCode = 0 } = answer;
     if (statusCode < 300 || asked.allow?.includes(statusCode) === true) return ok(await read(answer));
     const said = await textOf(answer);
     const message = /"message":("(?:[^"\\]|\\.)*")/.exec(said)?.[1];
     const why = message === undefined ? `status ${statusCode}` : String(JSON.parse(message));
-    return refused(refusal('container-engine-refused', `The engine at ${socket} refused: ${why}`));
+    return refused(refusal('container-engine-refused', `The engine at ${socket} refused: ${why}`, versionRemedy(why)));
   } catch (error) {
     return refused(refusal('container-engine-unreachable', `The engine at ${socket}: ${messageOf(error)}.`));
   }
+}
+
+/** Asked before every call: a package upgrade replaces the engine under a daemon, and a stream cannot be sent twice. */
+async function versionFor(socket: string, { signal }: Call): Promise<string> {
+  const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
+  const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);
+  return `1.${major > 1 || minor >= API_MINOR.newer ? API_MINOR.newer : API_MINOR.older}`;
+}
+
+function versionRemedy(why: string): { readonly remedy?: string } {
+  if (TOO_NEW.test(why)) return { remedy: 'Upgrade the engine: Idunn needs Docker 20.10 or Podman 4, or newer.' };
+  const version = TOO_OLD.exec(why)?.[1];
+  if (version === undefined) return {};
+  return { remedy: `Set "min-api-version": "${version}" in Docker’s daemon.json and restart it, or upgrade Idunn.` };
 }
 
 export const textOf = async (answer: IncomingMessage): Promise<string> =>
@@ -47,7 +66,7 @@ function send(socketPath: string, { method, path, query, body, signal }: Call): 
     const asking = request({
       socketPath,
       method,
-      path: `${API}${path}?${new URLSearchParams(query).toString()}`,
+      path: `${path}?${new URLSearchParams(query).toString()}`,
       headers: { 'content-type': body instanceof Readable ? 'application/x-tar' : 'application/json' },
       agent: false,
       ...(signal === undefined ? { timeout: SILENCE_MS } : { signal }),

@@ -61,12 +61,13 @@ export const containerSchema = z.object({
 });
 export type Container = z.infer<typeof containerSchema>;
 
-/** Docker tells it among its options, and Podman 4.3 only in a field of its own. */
-export const rootlessSchema = z
+/** Podman 4.3 tells that it is rootless only in a field of its own. */
+export const securitySchema = z
   .object({ SecurityOptions: words, Rootless: z.boolean().optional() })
-  .transform(
-    ({ SecurityOptions, Rootless }) => Rootless === true || SecurityOptions?.includes('name=rootless') === true,
-  );
+  .transform(({ SecurityOptions, Rootless }) => ({
+    isRootless: Rootless === true || SecurityOptions?.includes('name=rootless') === true,
+    hasSelinux: SecurityOptions?.includes('name=selinux') === true,
+  }));
 
 export const listSchema = z.array(
   z.object({ Id: z.string(), State: z.string(), Labels: z.record(z.string(), z.string()) }),

@@ -1,8 +1,21 @@
-import { existsSync } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 
-/** The container engine's socket: `named` in fleet.toml, or the first of the usual places that exists. */
+const SYSTEM_SOCKETS = ['/run/podman/podman.sock', '/run/docker.sock'] as const;
+
+/** The container engine's socket: `named` in fleet.toml, or the first of the usual ones that this user may open. */
 export function engineSocket(named: string | undefined, runtimeDirectory: string | undefined): string {
-  const own = runtimeDirectory === undefined ? [] : [`${runtimeDirectory}/podman/podman.sock`];
-  const usual = [...own, '/run/podman/podman.sock', '/run/docker.sock'];
-  return named ?? usual.find((socket) => existsSync(socket)) ?? '/run/podman/podman.sock';
+  if (named !== undefined) return named;
+  const own = (path: string): string[] => (runtimeDirectory === undefined ? [] : [`${runtimeDirectory}/${path}`]);
+  // Rootless Docker comes last, so that installing it does not take a fleet from the engine that has its containers.
+  const usual = [...own('podman/podman.sock'), ...SYSTEM_SOCKETS, ...own('docker.sock')];
+  return usual.find(mayOpen) ?? usual.find((socket) => existsSync(socket)) ?? SYSTEM_SOCKETS[0];
+}
+
+function mayOpen(socket: string): boolean {
+  try {
+    accessSync(socket, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
