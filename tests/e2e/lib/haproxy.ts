@@ -12,7 +12,7 @@ import type { Scope } from './fleet.ts';
 import type { Server } from './server.ts';
 import { until } from './until.ts';
 
-const PROGRAM = '/usr/sbin/haproxy';
+const PROGRAM = process.env['IDUNN_TEST_HAPROXY'] ?? '/usr/sbin/haproxy';
 
 /** Why no HAProxy can be started here; `false` when one can. */
 export const NO_HAPROXY = existsSync(PROGRAM) ? false : 'HAProxy is not installed';
@@ -69,10 +69,12 @@ export async function startHaproxy(
         started.kill('SIGTERM');
         await exited;
       };
-      const said = text(started.stderr);
+      let said = '';
+      started.stderr.setEncoding('utf8').on('data', (more: string) => (said += more));
       await until(async () => {
-        if (started.exitCode !== null) throw new Error(`HAProxy did not start: ${await said}`);
-        return haproxy.worker();
+        if (started.exitCode !== null) throw new Error(`HAProxy did not start: ${said}`);
+        // HAProxy 3.2 lists a worker before that listens.
+        return said.includes('Loading success') ? haproxy.worker() : Number.NaN;
       }, Number.isInteger);
     },
     stop: () => end(),

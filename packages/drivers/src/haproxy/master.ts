@@ -5,6 +5,7 @@ import { isErrno } from '../errors.ts';
 const ANSWER_MS = 5_000;
 const RELOAD_MS = 12_000;
 const LOOK_MS = 10;
+const ALERTS_SHOWN = 3;
 
 export interface Processes {
   readonly master: number;
@@ -79,8 +80,10 @@ export class Master {
 
   /** Answers once a new worker serves, or the master has kept the one before. */
   async reload(before: Processes): Promise<Outcome<Processes>> {
-    // The master closes this connection as it starts again, so only the processes tell what came of it.
-    await this.#ask('reload');
+    // HAProxy 2.6 closes this connection without an answer, so only its processes tell what came of it. In 3.2 only the
+    // answer tells of a failure: the count of failed reloads stays 0.
+    const answer = await this.#ask('reload', RELOAD_MS);
+    if (answer.ok && answer.value.startsWith('Success=0')) return notReloaded(answer.value);
     for (let waitedMs = 0; waitedMs < RELOAD_MS; waitedMs += LOOK_MS) {
       const now = await this.processes();
       if (!now.ok) {
@@ -89,14 +92,14 @@ export class Master {
       else if (now.value.failedReloads > before.failedReloads) break;
       await pause(this.#timers, LOOK_MS);
     }
-    return refused(refusal('haproxy-not-reloaded', 'HAProxy kept its old configuration when it was asked to reload.'));
+    return notReloaded('');
   }
 
-  #ask(line: string): Promise<Outcome<string>> {
+  #ask(line: string, limitMs: number = ANSWER_MS): Promise<Outcome<string>> {
     return new Promise((resolve) => {
       let said = '';
       const socket = connect(this.#socket).setEncoding('utf8');
-      const withdraw = this.#timers.after(ANSWER_MS, () => socket.destroy(new Error(`no answer in ${ANSWER_MS} ms`)));
+      const withdraw = this.#timers.after(limitMs, () => socket.destroy(new Error(`no answer in ${limitMs} ms`)));
       socket.on('data', (text: string) => {
         said += text;
       });
@@ -113,4 +116,11 @@ export class Master {
   #away(because: string): Outcome<never> {
     return refused(refusal('haproxy-unreachable', `HAProxy cannot be asked at ${this.#socket}: ${because}.`));
   }
+}
+
+/** `said`: the answer to `reload`, which holds the messages of the failed start. */
+function notReloaded(said: string): Outcome<never> {
+  const alerts = [...said.matchAll(/^\[ALERT\] +\(\d+\) : (.+)$/gm)].slice(0, ALERTS_SHOWN).map(([, alert]) => alert);
+  const why = alerts.length === 0 ? '' : ` It said: ${alerts.join(' ')}`;
+  return refused(refusal('haproxy-not-reloaded', `HAProxy kept its old configuration when it was asked to reload.${why}`));
 }
