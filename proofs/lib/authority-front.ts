@@ -13,15 +13,18 @@ export interface AuthorityFront {
   fail(): void;
   /** Answers 429 with `Retry-After` for so long, and then works. */
   limit(seconds: number): void;
+  /** Answers as a busy Let's Encrypt does, once for each path: in Pebble's place, or after Pebble has answered. */
+  shed(...at: readonly (readonly [path: string, at: 'request' | 'answer'])[]): void;
   /** Requests that were answered so. */
-  readonly refused: { failed: number; limited: number };
+  readonly refused: { failed: number; limited: number; shed: number };
   /** Resolves with the way to go on, when the next request under `path` has come, or when Pebble has answered it. */
   hold(path: string, at: 'request' | 'answer'): Promise<() => void>;
 }
 
 export async function startFront(scope: Scope, pebble: Pebble): Promise<AuthorityFront> {
   const cert = readFileSync(pebble.caFile);
-  const refused = { failed: 0, limited: 0 };
+  const refused = { failed: 0, limited: 0, shed: 0 };
+  const toShed: (readonly [string, string])[] = [];
   let isFailing = false;
   let limitedUntilMs = 0;
   let held: { readonly path: string; readonly at: string; readonly tell: (goOn: () => void) => void } | null = null;
@@ -31,9 +34,16 @@ export async function startFront(scope: Scope, pebble: Pebble): Promise<Authorit
     held = null;
   };
   const serve = (asked: IncomingMessage, answer: ServerResponse): void => {
-    const problem = (status: number, type: string, headers: object): void => {
+    const problem = (status: number, type: string, headers: object, detail = `The front says ${type}`): void => {
       answer.writeHead(status, { 'content-type': 'application/problem+json', ...headers });
-      answer.end(JSON.stringify({ type: `urn:ietf:params:acme:error:${type}`, detail: `The front says ${type}` }));
+      answer.end(JSON.stringify({ type: `urn:ietf:params:acme:error:${type}`, detail }));
+    };
+    const reach = (at: string, goOn: () => void): void => {
+      const index = toShed.findIndex(([path, when]) => when === at && asked.url?.startsWith(path) === true);
+      if (index < 0) return pass(asked, at, goOn);
+      toShed.splice(index, 1);
+      refused.shed += 1;
+      problem(503, 'rateLimited', { 'retry-after': 1 }, 'Service busy; retry later.');
     };
     if (isFailing) {
       refused.failed += 1;
@@ -45,9 +55,9 @@ export async function startFront(scope: Scope, pebble: Pebble): Promise<Authorit
     }
     // Pebble builds its URLs from `Host`, so they lead here too.
     const { method, headers, url: path } = asked;
-    pass(asked, 'request', () => {
+    reach('request', () => {
       const onward = request(pebble.directory, { method, headers, path, ca: cert, agent: false }, (said) =>
-        pass(asked, 'answer', () => said.pipe(answer.writeHead(said.statusCode ?? 502, said.headers))),
+        reach('answer', () => said.pipe(answer.writeHead(said.statusCode ?? 502, said.headers))),
       );
       asked.pipe(onward).on('error', () => answer.destroy());
     });
@@ -66,6 +76,7 @@ export async function startFront(scope: Scope, pebble: Pebble): Promise<Authorit
       isFailing = false;
       limitedUntilMs = Date.now() + seconds * 1_000;
     },
+    shed: (...at) => void toShed.push(...at),
     hold: (path, at) =>
       new Promise((tell) => {
         held = { path, at, tell };

@@ -115,12 +115,15 @@ test('I6: an interrupted order is completed at once; one that failed waits', () 
   assert.equal(at(1, { ...facts, openOrder: 'https://other.example/dir' }).atMs, 0.6 * DAY_MS);
 });
 
-test('the second failure of a due renewal is an incident; the first only without a certificate, or with a wait', () => {
+test('the second failure of a due renewal is an incident; the first only without a certificate, or when held', () => {
   const certificate = issued(90 * DAY_MS);
   const dueMs = 54 * DAY_MS;
   assert.equal(at(dueMs, { certificate, failure: failed(dueMs, 1) }).isIncident, false);
   assert.equal(at(dueMs, { certificate, failure: failed(dueMs, 2) }).isIncident, true);
   assert.equal(at(dueMs, { certificate, failure: failed(dueMs, 1, { notBeforeMs: 60 * DAY_MS }) }).isIncident, true);
+  const busy = failed(dueMs, 1, { notBeforeMs: dueMs + 60_000 });
+  assert.equal(at(dueMs, { certificate, failure: busy }).isIncident, false);
+  assert.equal(at(dueMs, { certificate, failure: { ...busy, code: 'certificate-rate-limited' } }).isIncident, true);
   assert.equal(at(0, { failure: failed(0, 1) }).isIncident, true);
   assert.equal(at(DAY_MS, { certificate, failure: failed(DAY_MS, 2) }).isIncident, false);
 });

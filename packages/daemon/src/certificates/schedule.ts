@@ -46,9 +46,14 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
     challenges: challengesOf(facts, failure),
     failure,
     isValid,
-    isIncident: failure !== null && isDue && (!isCurrent || failure.count > 1 || failure.notBeforeMs !== null),
+    isIncident: failure !== null && isDue && (!isCurrent || failure.count > 1 || holdsBack(failure, certificate)),
   };
 }
+
+/** A busy authority that asks for less than Idunn waits anyway delays nothing. */
+const holdsBack = (failure: OrderFailure, certificate: IssuedCertificate | null): boolean =>
+  failure.code === 'certificate-rate-limited' ||
+  (failure.notBeforeMs ?? 0) > retryMs(failure, certificate, failure.atMs);
 
 /** No client trusts what a staging authority issues, so a trial with one name must not replace the others (I7). */
 const isOutdated = ({ origin }: IssuedCertificate, directory: string): boolean =>

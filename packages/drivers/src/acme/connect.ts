@@ -4,12 +4,14 @@ import { type Clock, pause, readTextFile, type Timers } from '@idunn/kernel';
 import type { AcmeAuthority } from '@idunn/release';
 import acme, { type Client } from 'acme-client';
 import { readIfThere } from '../files.ts';
-import { errorOfAnswer, OrderError, problemOf, retryAfterMs } from './problems.ts';
+import { busyWaitMs, errorOfAnswer, OrderError, problemOf, retryAfterMs } from './problems.ts';
 import type { AcmeStore } from './store.ts';
 
 const REQUEST_MS = 30_000;
 const ANSWER_LIMIT_BYTES = 1_048_576;
 const POLL = { firstMs: 250, longestMs: 4_000 };
+/** What one order grants a busy authority. The waits leave half of the order's time limit for the work. */
+const PATIENCE = { repeats: 8, waitMs: 90_000 };
 
 export interface AcmeSession {
   readonly client: Client;
@@ -29,15 +31,24 @@ export async function connect(
   const { defaults, interceptors } = acme.axios;
   Object.assign(defaults, { timeout: REQUEST_MS, maxContentLength: ANSWER_LIMIT_BYTES, maxRedirects: 0, proxy: false });
   defaults.httpsAgent = new Agent({ keepAlive: true, ...(caFile === null ? {} : { ca: await trusted(caFile) }) });
-  // The library would sleep through a Retry-After of days, and drops a problem's type. The daemon schedules retries.
+  // The library would sleep through a Retry-After of days, and drops a problem's type.
   interceptors.request.clear();
   interceptors.response.clear();
   let notBeforeMs: number | null = null;
-  interceptors.response.use((answer) => {
+  const left = { ...PATIENCE };
+  interceptors.response.use(async (answer) => {
     const { status, data, headers } = answer;
     notBeforeMs = retryAfterMs(headers['retry-after'], clock.wallMs());
     if (status < 400 || problemOf(data).type === 'badNonce') return answer;
-    throw errorOfAnswer(status, data, headers['retry-after'], clock.wallMs());
+    const waitMs = busyWaitMs(status, data, headers['retry-after'], clock.wallMs());
+    if (waitMs === null || waitMs > left.waitMs || left.repeats === 0) {
+      throw errorOfAnswer(status, data, headers['retry-after'], clock.wallMs());
+    }
+    left.repeats -= 1;
+    left.waitMs -= waitMs;
+    await pause(timers, waitMs);
+    // If the authority has spent the request's nonce, it answers badNonce, and the library signs the request anew.
+    return acme.axios.request(answer.config);
   });
   let accountKey = await readIfThere(store.accountKey);
   if (accountKey === null) {

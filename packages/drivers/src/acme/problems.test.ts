@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorOfAnswer, retryAfterMs, validationText } from './problems.ts';
+import { busyWaitMs, errorOfAnswer, retryAfterMs, validationText } from './problems.ts';
 
 const problem = (type: string, detail: string): object => ({ type: `urn:ietf:params:acme:error:${type}`, detail });
 
@@ -25,6 +25,26 @@ test('an answer of the authority is a limit, a failure or a refusal', () => {
     ['certificate-refused', 'The authority answered 404, not in ACME: acme.directory may be wrong.', null],
     ['certificate-refused', 'The authority answered 400: not this one.', null],
   ]);
+});
+
+test('a busy authority is asked again within a minute, and has not limited anybody', () => {
+  const busy = problem('rateLimited', 'Service busy; retry later.');
+  const answers = [
+    [503, busy, '2'],
+    [503, busy, undefined],
+    [500, problem('serverInternal', ''), '60'],
+    [429, busy, '5'],
+    [429, busy, '61'],
+    [429, busy, undefined],
+    [502, '<html>', undefined],
+    [403, problem('unauthorized', ''), '2'],
+  ] as const;
+  assert.deepEqual(
+    answers.map(([status, document, header]) => busyWaitMs(status, document, header, 0)),
+    [2_000, 2_000, 60_000, 5_000, null, null, null, null],
+  );
+  const { code, notBeforeMs } = errorOfAnswer(503, busy, undefined, 0).fault;
+  assert.deepEqual([code, notBeforeMs], ['certificate-authority-unreachable', null]);
 });
 
 test('the link by which a paused name is unpaused stays whole', () => {

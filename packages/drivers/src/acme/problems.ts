@@ -3,6 +3,8 @@ import type { OrderFault } from './model.ts';
 const HOUR_MS = 3_600_000;
 /** The longest window of Let's Encrypt's limits. A longer wait is taken for a mistake. */
 const LONGEST_WAIT_MS = 168 * HOUR_MS;
+/** Let's Encrypt asks for a minute with every 500. */
+const BUSY = { usualMs: 2_000, longestMs: 60_000 };
 /** Room for the signed link by which Let's Encrypt lets a paused name be ordered again. */
 const DETAIL_LIMIT = 1_000;
 
@@ -40,13 +42,22 @@ export function retryAfterMs(header: unknown, nowMs: number): number | null {
 export function errorOfAnswer(status: number, document: unknown, retryAfter: unknown, nowMs: number): OrderError {
   const { type, detail } = problemOf(document);
   const notBeforeMs = retryAfterMs(retryAfter, nowMs);
-  if (status === 429 || type === 'rateLimited') {
+  // Let's Encrypt gives the same type to a 503, with which it sheds load. No limit is used up then.
+  if (status === 429 || (type === 'rateLimited' && status < 500)) {
     const reason = `The authority limits orders: ${detail}.`;
     return new OrderError('certificate-rate-limited', reason, notBeforeMs ?? nowMs + HOUR_MS);
   }
   const code = status >= 500 ? 'certificate-authority-unreachable' : 'certificate-refused';
   const said = status < 500 && type === '' ? ', not in ACME: acme.directory may be wrong' : `: ${detail}`;
   return new OrderError(code, `The authority answered ${status}${said}.`, notBeforeMs);
+}
+
+/** How long to wait before the same request is sent again; `null` if the answer asks for no short wait. */
+export function busyWaitMs(status: number, document: unknown, retryAfter: unknown, nowMs: number): number | null {
+  if (status !== 429 && status < 500) return null;
+  const notBeforeMs = retryAfterMs(retryAfter, nowMs);
+  if (notBeforeMs === null) return status === 503 && problemOf(document).type === 'rateLimited' ? BUSY.usualMs : null;
+  return notBeforeMs - nowMs <= BUSY.longestMs ? notBeforeMs - nowMs : null;
 }
 
 /** What a failed validation means, by its problem's type. */
