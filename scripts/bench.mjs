@@ -1,6 +1,7 @@
 // `npm run bench -- [NAME…] [--quick] [--json] [--write]`. Installs and builds first what the benchmarks need.
 import { spawn, spawnSync } from 'node:child_process';
-import { installDependencies, OWN_NODE } from './lib/preparation.mjs';
+import { OWN_NODE } from './lib/own-node.mjs';
+import { installDependencies } from './lib/preparation.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 
 const words = process.argv.slice(2);

@@ -2,7 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { installDependencies, OWN_NODE } from './lib/preparation.mjs';
+import { OWN_NODE } from './lib/own-node.mjs';
+import { installDependencies } from './lib/preparation.mjs';
 import { ROOT } from './lib/root.mjs';
 
 const SITE = join(ROOT, 'site');

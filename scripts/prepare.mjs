@@ -3,6 +3,8 @@
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from './lib/build.mjs';
+import { OWN_NODE } from './lib/own-node.mjs';
+import { runs } from './lib/preparation.mjs';
 import { ROOT } from './lib/root.mjs';
 
 const { npm_command: command, npm_config_global: isGlobal, npm_config_global_prefix: prefix } = process.env;
@@ -14,10 +16,13 @@ const isFirstOfTwo = '_PACOTE_NO_PREPARE_' in process.env;
 if (!isAtWork && !isFirstOfTwo) {
   // Where npm installs us globally, its settings reach the npm that installs what the build takes into this clone.
   Object.assign(process.env, { npm_config_global: 'false', npm_config_location: 'project', npm_config_include: 'dev' });
-  build(ROOT);
-  // It comes with the dependencies, which may have been installed just now.
-  const { bundleCommand } = await import('./lib/bundle-command.mjs');
-  await bundleCommand();
+  try {
+    build(ROOT);
+    if (!runs(OWN_NODE, ['scripts/bundle-command.mjs'])) throw new Error('Idunn could not be bundled.');
+  } catch (error) {
+    console.error(error.message);
+    process.exitCode = 1;
+  }
   if (isGlobal === 'true') clearPlace(join(prefix, 'lib/node_modules/idunn'));
 }
 

@@ -1,13 +1,8 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
-import {
-  installDependencies,
-  installNomad,
-  installRegionTools,
-  installWasmTools,
-  OWN_NODE,
-} from './lib/preparation.mjs';
+import { OWN_NODE } from './lib/own-node.mjs';
+import { installDependencies, installNomad, installRegionTools, installWasmTools } from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './lib/proofs.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 import { installWineTools } from './lib/wine-tools.mjs';

@@ -10,7 +10,8 @@ import { almanacRepository, findPython } from './lib/almanac-source.mjs';
 import { endFleet } from './lib/end-fleet.mjs';
 import { freePorts, writeAlmanac, writeFleet } from './lib/fleet-files.mjs';
 import { ghostlightRepository } from './lib/ghostlight-source.mjs';
-import { installDependencies, OWN_NODE, requireTools } from './lib/preparation.mjs';
+import { OWN_NODE } from './lib/own-node.mjs';
+import { prepareClone } from './lib/prepare-clone.mjs';
 import { ROOT } from './lib/root.mjs';
 
 const root = resolve(ROOT);
@@ -72,8 +73,7 @@ const step = (text) => console.log(`\n── ${text}`);
 
 async function start() {
   step('tools and dependencies');
-  requireTools();
-  installDependencies();
+  await prepareClone();
   step('building Idunn');
   if (run('tsc', join(root, 'node_modules/.bin/tsc'), ['-b']) !== 0) throw new Error('Idunn could not be built.');
   if (run('node', join(root, 'node_modules/.bin/node'), ['scripts/page.mjs']) !== 0) {

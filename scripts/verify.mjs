@@ -10,7 +10,8 @@ import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.m
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
-import { installDependencies, installNomad, installRegionTools, requireTools } from './lib/preparation.mjs';
+import { installNomad, installRegionTools } from './lib/preparation.mjs';
+import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
@@ -85,8 +86,7 @@ function readOptions() {
 async function verify() {
   const { all, ci, suites } = options;
   requireEveryTest(SUITES);
-  requireTools();
-  installDependencies();
+  await prepareClone();
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { installDependencies, OWN_NODE } from './preparation.mjs';
+import { OWN_NODE } from './own-node.mjs';
+import { installDependencies } from './preparation.mjs';
 import { ROOT } from './root.mjs';
 
 const COMPILER = join(ROOT, 'node_modules/typescript/bin/tsc');

@@ -6,6 +6,7 @@ import { rolldown } from 'rolldown';
 import { buildPage, PAGE } from './build-page.mjs';
 import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
 import { licencesOf } from './licences.mjs';
+import { nodePackage } from './own-node.mjs';
 import { AGENT_PROGRAMS, PROGRAMS } from './programs.mjs';
 import { ROOT } from './root.mjs';
 
@@ -13,7 +14,7 @@ import { ROOT } from './root.mjs';
 export async function bundleCommand() {
   const directory = join(ROOT, 'dist');
   const bundled = await bundleAll(directory);
-  const node = packageRoot(`node-linux-${process.arch}`, ROOT);
+  const node = packageRoot(nodePackage(), ROOT);
   for (const file of ['bin/node', 'package.json'].map((name) => join(node, name))) {
     copyFileSync(file, madePlace(directory, file), constants.COPYFILE_FICLONE);
   }
@@ -76,7 +77,7 @@ function bundleProgram(directory, program) {
 
 /** Writes `version.json`, whose `build` is the digest of the bundles and of the version of their Node. */
 function nameBuild(directory) {
-  const hash = createHash('sha256').update(manifestOf(packageRoot(`node-linux-${process.arch}`, ROOT)).version);
+  const hash = createHash('sha256').update(manifestOf(packageRoot(nodePackage(), ROOT)).version);
   const names = readdirSync(directory, { recursive: true }).toSorted((one, other) => (one < other ? -1 : 1));
   for (const name of names) {
     if (/\.(?:js|json|html)$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));

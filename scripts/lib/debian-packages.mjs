@@ -72,6 +72,7 @@ export const DEBIAN_PACKAGES = [
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it', neededBy: /e2e\/guides/ },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
+  { package: 'debootstrap', program: 'debootstrap', because: 'Idunn is installed on a bare Debian' },
   { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
   { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
   { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },

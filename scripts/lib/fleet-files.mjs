@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
-import { OWN_NODE } from './preparation.mjs';
+import { OWN_NODE } from './own-node.mjs';
 
 /** Where the service ports of fleets that are made here lie; each fleet takes a block of its own. */
 const PORTS = { from: 21_000, to: 29_000, block: 20 };

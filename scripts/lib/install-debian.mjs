@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { lacksLibatomic } from './own-node.mjs';
 import { runs } from './preparation.mjs';
 
 /** @typedef {import('./debian-packages.mjs').DebianPackage} DebianPackage */
@@ -21,9 +22,12 @@ const exists = (program) =>
 export async function installDebianPackages(needed) {
   const missing = needed.filter(({ program }) => !exists(program));
   if (missing.length === 0) return [];
-  const canInstall = process.geteuid?.() === 0 && exists('apt-get');
-  const mustAsk = process.stdin.isTTY && !process.env['CI'];
-  if (!canInstall || (mustAsk && !(await userAgrees(missing)))) {
+  const question = [
+    'Some tests need these Debian packages. Their servers will not be started or enabled.',
+    ...missing.map((one) => `  ${one.package.padEnd(28)} ${one.because}`),
+    'Install them with apt-get? Otherwise those tests are skipped.',
+  ];
+  if (!(await mayInstall(question.join('\n')))) {
     console.log(howToInstall(missing));
     return missing;
   }
@@ -45,12 +49,21 @@ export const howToInstall = (missing) =>
   'Tests that need missing packages are skipped. On Debian, install them with: ' +
   `sudo apt-get install --no-install-recommends ${missing.map((one) => one.package).join(' ')}`;
 
-/** @param {readonly DebianPackage[]} missing */
-async function userAgrees(missing) {
-  console.error('Some tests need these Debian packages. Their servers will not be started or enabled.');
-  for (const one of missing) console.error(`  ${one.package.padEnd(28)} ${one.because}`);
+/** Installs the one library that the repository's own Node needs and small systems lack, on the same terms. */
+export async function installLibatomic() {
+  if (!lacksLibatomic()) return;
+  if (!(await mayInstall('Node needs the Debian package libatomic1. Install it with apt-get?'))) return;
+  console.log('installing libatomic1, which Node needs');
+  runs('apt-get', ['update']);
+  runs('apt-get', ['install', '--yes', 'libatomic1']);
+}
+
+/** @param {string} question Asked only at a terminal. */
+async function mayInstall(question) {
+  if (process.geteuid?.() !== 0 || !exists('apt-get')) return false;
+  if (!process.stdin.isTTY || process.env['CI']) return true;
   const terminal = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
-  process.stderr.write('Install them with apt-get? Otherwise those tests are skipped. [y/N] ');
+  process.stderr.write(`${question} [y/N] `);
   const { value = '' } = await terminal[Symbol.asyncIterator]().next();
   terminal.close();
   return /^y(?:es)?$/i.test(value.trim());

@@ -1,10 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { checkOwnNode, linkOwnNode, OWN_NODE } from './own-node.mjs';
 import { ROOT } from './root.mjs';
-
-/** The repository's own Node, whatever the machine has. */
-export const OWN_NODE = join(ROOT, 'node_modules/.bin/node');
 
 /** Throws with one sentence and a remedy when the machine lacks what nothing here can bring. */
 export function requireTools() {
@@ -17,8 +15,13 @@ export function requireTools() {
   }
 }
 
-/** Installs the dependencies that the lock names, unless they are there. */
+/** Installs the dependencies that the lock names, unless they are there, and sees that their Node starts. */
 export function installDependencies() {
+  installPackages();
+  checkOwnNode();
+}
+
+export function installPackages() {
   if (!isInstalled()) {
     console.log('installing dependencies');
     if (
@@ -30,12 +33,6 @@ export function installDependencies() {
   }
   linkOwnNode();
   if (!existsSync(OWN_NODE)) throw new Error('The repository’s own Node is missing; run npm install.');
-}
-
-/** npm 10 takes the command `node` away again, together with the package for the other kind of machine. */
-function linkOwnNode() {
-  const installed = `../node-linux-${process.arch}/bin/node`;
-  if (!existsSync(OWN_NODE) && existsSync(join(OWN_NODE, '..', installed))) symlinkSync(installed, OWN_NODE);
 }
 
 /** Installs MinIO and Litestream, which the tests of a region start. */

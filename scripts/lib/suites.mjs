@@ -108,7 +108,7 @@ export const SUITES = [
     tier: 'all',
     tests: [
       { folder: 'tests/package', job: 'file', only: ['everywhere'], tier: 'ci' },
-      { folder: 'tests/package', job: 'file', only: ['install'] },
+      { folder: 'tests/package', job: 'file', only: ['install', 'bare-debian'] },
     ],
   },
   {

@@ -12,6 +12,7 @@ import {
 } from '@idunn/client';
 import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
+import { noServer } from './remote/reach.ts';
 import type { SshTunnel } from './remote/tunnel.ts';
 import { printJson, printLines } from './render/print.ts';
 import { renderRefusal } from './render/refusal.ts';
@@ -68,6 +69,8 @@ const sockets = new WeakMap<Environment, Located>();
 /** From now on, every context of this command asks over the tenant's socket at `directory`. */
 export const useSocket = (environment: Environment, socket: Located): void => void sockets.set(environment, socket);
 
+export const isTenant = (environment: Environment): boolean => sockets.has(environment);
+
 const tenantContext = (environment: Environment, json: boolean, located: Located): Context => ({
   environment,
   json,
@@ -85,6 +88,7 @@ export async function openContext(environment: Environment, options: CommonOptio
   if (socket !== undefined) return { ok: true, value: tenantContext(environment, options.json ?? false, socket) };
   const server = servers.get(environment);
   if (server !== undefined) return openRemote(environment, options.json ?? false, server);
+  if (!environment.isLinux) return { ok: false, refusal: noServer() };
   const { directory, home } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
   const located = await locateFleet({ option: options.fleet, directory, home, variable });

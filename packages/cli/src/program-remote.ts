@@ -1,10 +1,10 @@
 import { type Command, CommanderError, InvalidArgumentError } from 'commander';
 import { accessName, targetName } from './arguments.ts';
-import { refuse, useServer } from './context.ts';
+import { isTenant, refuse, useServer } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import type { Finish } from './program-options.ts';
 import { HOST_FORM, hostOf, type SshHost } from './remote/host.ts';
-import { notRemote, worksRemotely } from './remote/reach.ts';
+import { needsLinux, notRemote, worksRemotely } from './remote/reach.ts';
 
 function hostName(text: string): SshHost {
   const host = hostOf(text);
@@ -33,9 +33,14 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
     const command = wordsOf(action).join(' ');
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
     const named = variable('IDUNN_HOST');
-    if (command === 'bridge' || (options.host === undefined && named === null)) return;
+    const isLocal = options.host === undefined && named === null;
+    if (command === 'bridge' || (isLocal && environment.isLinux)) return;
     // Completion opens no connection, and this machine's targets would be the wrong ones.
     if (command.startsWith('__')) endWith(0);
+    if (isLocal) {
+      const refusal = isTenant(environment) ? null : needsLinux(command, givenOptions(action), environment.argv);
+      return refusal === null ? undefined : endWith(refuse(environment, options.json ?? false, refusal));
+    }
     const host = options.host ?? hostOf(named ?? '') ?? idunn.error(`error: IDUNN_HOST is invalid. ${HOST_FORM}`);
     const configuration = variable('IDUNN_SSH_CONFIG');
     const fleet = options.fleet === undefined ? variable('IDUNN_FLEET') : null;

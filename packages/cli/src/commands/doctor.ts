@@ -3,7 +3,7 @@ import { type CommonOptions, type Context, openContext, refuse } from '../contex
 import { note } from '../doctor/check.ts';
 import { diskSpace, keyPermissions, linger, socketPaths } from '../doctor/files.ts';
 import { fleetFiles } from '../doctor/fleet-files.ts';
-import { controlGroups, git, nodeVersion, separation } from '../doctor/programs.ts';
+import { controlGroups, git, libatomic, nodeVersion, separation } from '../doctor/programs.ts';
 import { setupChecks } from '../doctor/setup.ts';
 import { stepPrograms } from '../doctor/step-programs.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -21,6 +21,7 @@ export async function doctor(environment: Environment, options: CommonOptions): 
   const ofDaemon = await daemonChecks(opened.value);
   const checks: DoctorCheck[] = [
     nodeVersion(process.versions.node),
+    ...(await libatomic()),
     ...(ofDaemon.some(({ check }) => check === 'git') ? [] : [await git()]),
     await controlGroups(await installedUnit(environment, opened.value.located.directory)),
     socketPaths(directories),

@@ -14,6 +14,17 @@ export const nodeVersion = (version: string): DoctorCheck =>
     ? good('node', `version ${version}`)
     : bad('node', `version ${version} is too old`, 'Install Node 24 or newer.');
 
+/**
+ * Node needs libatomic. This command runs, so it is there; but apt removes a package that came with another, such as
+ * gcc, after that one. `states`: apt's file of such packages.
+ */
+export async function libatomic(states = '/var/lib/apt/extended_states'): Promise<readonly DoctorCheck[]> {
+  const text = await readFile(states, 'utf8').catch(() => '');
+  if (!/^Package: libatomic1\n(?:.+\n)*?Auto-Installed: 1$/m.test(text)) return [];
+  const detail = 'Idunn cannot start without it, and apt autoremove would remove it with the package that brought it';
+  return [note('libatomic1', detail, 'As root, run apt-mark manual libatomic1.')];
+}
+
 export async function git(): Promise<DoctorCheck> {
   try {
     const { stdout } = await run('git', ['--version'], { timeout: GIT_ANSWER_MS });

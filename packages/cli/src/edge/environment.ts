@@ -22,6 +22,8 @@ export interface Environment {
   readonly user: { readonly name: string; readonly uid: number };
   /** Whether we run as root, which has default directories of its own. */
   readonly root: boolean;
+  /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
+  readonly isLinux: boolean;
   variable(name: string): string | undefined;
   readonly out: TextOutput;
   readonly err: TextOutput;
@@ -71,6 +73,7 @@ export function processEnvironment(): Environment {
     home: homedir(),
     user: ownUser(),
     root: process.geteuid?.() === 0,
+    isLinux: process.platform === 'linux',
     variable: (name) => process.env[name],
     out: sinkOf(process.stdout),
     err: sinkOf(process.stderr),

@@ -12,12 +12,14 @@ const as = (variables: Record<string, string>, root = false) => ({
   variable: (name: string) => variables[name],
   user: { name: 'ada', uid: 1_000 },
   root,
+  isLinux: true,
 });
 
 test('a browser is started only where the person sits', () => {
   assert.equal(browserOf(as({ DISPLAY: ':0' })), 'xdg-open');
   assert.equal(browserOf(as({ BROWSER: 'firefox' })), 'firefox');
   assert.equal(browserOf(as({})), null);
+  assert.equal(browserOf({ ...as({ BROWSER: 'firefox' }), isLinux: false }), null);
   assert.equal(browserOf(as({ DISPLAY: ':10', SSH_CONNECTION: 'a 1 b 22' })), null);
   assert.equal(browserOf(as({ DISPLAY: ':0', SUDO_USER: 'ada' }, true)), null);
 });

@@ -9,8 +9,10 @@ import type { Environment } from '../edge/environment.ts';
 const START_LIMIT_MS = 60_000;
 
 /** The program that opens an address where the person sits; `null` if none can. */
-export function browserOf(environment: Pick<Environment, 'variable' | 'root'>): string | null {
+export function browserOf(environment: Pick<Environment, 'variable' | 'root' | 'isLinux'>): string | null {
   const given = (name: string): string | null => environment.variable(name) || null;
+  // Only Linux tells whose browser has come for the link.
+  if (!environment.isLinux) return null;
   // Under sudo it would be root's browser.
   if (environment.root && given('SUDO_USER') !== null) return null;
   const hasDesktop = (given('DISPLAY') ?? given('WAYLAND_DISPLAY')) !== null && given('SSH_CONNECTION') === null;

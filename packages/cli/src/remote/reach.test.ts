@@ -48,3 +48,20 @@ test('completion offers none of this machine’s targets for a server', async (t
   assert.equal(await run(environment(['__targets'], withHost(HOST))), 0);
   assert.deepEqual(out, []);
 });
+
+test('on macOS a command without a server says how to reach one, and touches nothing', async (t) => {
+  const { environment, out, err, asked, fleet } = await stage(t, {});
+  const before = await readdir(fleet);
+  for (const [words, remedy] of [
+    [['status'], /Add --host ssh:\/\/USER@SERVER/],
+    [['key', 'show', 'observer'], /Add --host/],
+    [['setup', '--yes'], /must be Linux[^]*ssh -t USER@SERVER "idunn setup --yes/],
+    [['backup', 'ghostlight', '--to', 'x'], /ssh -t USER@SERVER/],
+  ] as const) {
+    assert.equal(await run(environment(words, { isLinux: false })), 3);
+    assert.match(err.splice(0).join(''), new RegExp(`linux-required[^]*${remedy.source}`));
+  }
+  assert.equal(await run(environment(['__targets'], { isLinux: false })), 0);
+  assert.deepEqual([await readdir(fleet), asked, out], [before, [], []]);
+  assert.equal(await run(environment(['completion', 'zsh'], { isLinux: false })), 0);
+});

@@ -1,4 +1,5 @@
 import type { RefusalAnswer } from '@idunn/client';
+import { catalogue } from '@idunn/kernel';
 import { shellLine } from '../shell.ts';
 import { destinationOf, type SshHost } from './host.ts';
 
@@ -49,15 +50,40 @@ export function notRemote({ command, argv, host, configuration, fleet }: TypedCo
   const words = argv.filter((word, at) => !isHost(word, at));
   const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
   const there = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
-  // Double quotes read better around single ones, where nothing else in them is special.
-  const quoted = /^[^"$`\\!]*$/.test(there) ? `"${there}"` : shellLine([there]);
+  const ssh = shellLine(['ssh', '-t', ...destinationOf(host, configuration)]);
   const here = words.length === argv.length ? ' For this machine, unset IDUNN_HOST.' : '';
   return {
     code: 'command-not-remote',
     reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${here}`,
-    remedy: `Run it on the server: ${shellLine(['ssh', '-t', ...destinationOf(host, configuration)])} ${quoted}`,
+    remedy: `Run it on the server: ${ssh} ${oneWord(there)}`,
   };
 }
 
+/** Double quotes read better around single ones, where nothing else in them is special. */
+const oneWord = (line: string): string => (/^[^"$`\\!]*$/.test(line) ? `"${line}"` : shellLine([line]));
+
 const isHostFlag = (argv: readonly string[], at: number): boolean =>
   argv[at] === '--host' && /^ssh[:+]/i.test(argv[at + 1] ?? '');
+
+/** Commands that in some form need no fleet, only a person's own files. */
+const PERSONAL: ReadonlySet<string> = new Set([
+  'completion',
+  'authorize',
+  'key show',
+  'key authorizer',
+  'key publisher',
+]);
+
+export function noServer(): RefusalAnswer {
+  const { reason, remedy } = catalogue['linux-required'];
+  return { code: 'linux-required', reason, remedy };
+}
+
+/** The refusal of a command without `--host` on a machine that is not Linux; `null` if it may work there. */
+export function needsLinux(command: string, options: readonly string[], argv: readonly string[]): RefusalAnswer | null {
+  if (PERSONAL.has(command)) return null;
+  if (worksRemotely(command, options)) return noServer();
+  const reason = `This form of idunn ${command} works on the machine that it runs on, and that must be Linux.`;
+  const remedy = `Run it on your server: ssh -t USER@SERVER ${oneWord(shellLine(['idunn', ...argv]))}`;
+  return { ...noServer(), reason, remedy };
+}

@@ -77,6 +77,7 @@ export async function idunn(
     after: () => () => undefined,
     onInterrupt: () => () => undefined,
     endInterrupted: () => undefined,
+    isLinux: true,
     freshId: (prefix) => `${prefix}-1`,
     ask: () => Promise.resolve(null),
     ...change,

@@ -58,6 +58,7 @@ export async function stage(t: TestContext, answers: CannedAnswers): Promise<Sta
       after: () => () => undefined,
       onInterrupt: () => () => undefined,
       endInterrupted: () => undefined,
+      isLinux: true,
       freshId: (prefix) => `${prefix}-1`,
       ask: () => Promise.resolve(null),
       ...change,

@@ -122,5 +122,7 @@ export class Master {
 function notReloaded(said: string): Outcome<never> {
   const alerts = [...said.matchAll(/^\[ALERT\] +\(\d+\) : (.+)$/gm)].slice(0, ALERTS_SHOWN).map(([, alert]) => alert);
   const why = alerts.length === 0 ? '' : ` It said: ${alerts.join(' ')}`;
-  return refused(refusal('haproxy-not-reloaded', `HAProxy kept its old configuration when it was asked to reload.${why}`));
+  return refused(
+    refusal('haproxy-not-reloaded', `HAProxy kept its old configuration when it was asked to reload.${why}`),
+  );
 }

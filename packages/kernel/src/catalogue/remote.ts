@@ -62,6 +62,12 @@ export const remoteErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'linux-required': {
+    reason: 'A fleet runs only on Linux, and the command names no server.',
+    remedy: 'Add --host ssh://USER@SERVER, or set IDUNN_HOST. The server needs Idunn too, and idunn setup.',
+    blame: 'user',
+    retry: 'final',
+  },
   'access-denied': {
     reason: 'A restricted key asked for something other than a deployment of its target.',
     remedy: 'Use a key that is not restricted. On the server, idunn access list shows what each key may deploy.',
