@@ -35,6 +35,7 @@ export const DEBIAN_PACKAGES = [
     because: 'examples and hostile steps are Python programs',
     neededBy: NEED_PYTHON,
   },
+  { package: 'age', program: 'age', because: 'an off-site backup is opened without Idunn' },
   { package: 'mount', program: 'mount', because: 'the store is put on a full disk (as root)' },
   {
     package: 'postgresql',

@@ -8,6 +8,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   drivers: 'Drivers',
   'optional drivers': 'Optional drivers',
   backup: 'Backups and restores',
+  offsite: 'Off-site backups',
   'static releases': 'Static releases',
   migrations: 'Migrations',
   graph: 'Dependencies',

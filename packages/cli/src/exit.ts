@@ -65,6 +65,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'host-unreachable',
   'host-version-mismatch',
   'ladder-operation-failed',
+  'offsite-failed',
   'scale-not-reached',
   'ssh-missing',
   'setup-failed',

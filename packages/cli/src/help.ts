@@ -4,7 +4,17 @@ import { type Command, Help, type Option } from 'commander';
 export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Everyday:': ['init', 'up', 'status', 'logs', 'rollback', 'restart', 'env', 'secret', 'exec', 'maintenance', 'open'],
   'Deployments:': ['plan', 'history', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold'],
-  'Services and their data:': ['scale', 'job', 'certificate', 'backup', 'restore', 'down', 'remove', 'adopt'],
+  'Services and their data:': [
+    'scale',
+    'job',
+    'certificate',
+    'backup',
+    'restore',
+    'offsite',
+    'down',
+    'remove',
+    'adopt',
+  ],
   'Finding a fault:': ['doctor', 'incidents', 'inspect', 'verify', 'graph', 'takeover'],
   'The server:': ['setup', 'daemon', 'upgrade', 'update', 'relocate', 'fleet'],
   'Access:': ['access', 'session', 'key', 'authorize'],

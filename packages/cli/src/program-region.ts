@@ -11,7 +11,8 @@ A service takes part once its binding has [region], and it was deployed with it.
 const withMembership = (command: Command): Command =>
   command
     .requiredOption('--address <ip[:port]>', 'where the other machines reach this one, in a private network')
-    .option('--machine <name>', 'this machine’s name in the region (default: its host name)', machineName);
+    .option('--machine <name>', 'this machine’s name in the region (default: its host name)', machineName)
+    .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority');
 
 /** The commands for several machines that share one bucket. */
 export function regionCommands(idunn: Command, environment: Environment, finish: Finish): void {

@@ -32,6 +32,7 @@ import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { machineCommands } from './program-machine.ts';
 import { maintenanceCommands } from './program-maintenance.ts';
+import { offsiteCommands } from './program-offsite.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './program-options.ts';
 import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
@@ -317,6 +318,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   backupCommands(idunn, environment, finish);
+  offsiteCommands(idunn, environment, finish);
   adoptCommand(idunn, environment, finish);
   upgradeCommands(idunn, environment, finish);
   regionCommands(idunn, environment, finish);

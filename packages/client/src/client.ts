@@ -39,6 +39,7 @@ import type {
   RemoveMachineRequest,
 } from './schemas/machine.ts';
 import type { MaintenanceRequest } from './schemas/maintenance.ts';
+import type { Offsite, OffsiteBackupRequest, OffsiteInitRequest } from './schemas/offsite.ts';
 import type { PackageEvent, PackageRequest } from './schemas/package.ts';
 import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
@@ -186,6 +187,12 @@ export interface Client {
   backups(target: string): Promise<Answer<Backups>>;
   /** Checks a file as a restore of the target would. */
   verifyBackup(target: string, file: string): Promise<Answer<BackupAnswer>>;
+  /** The backups in the bucket, read now. */
+  offsite(): Promise<Answer<Offsite>>;
+  /** Tests a bucket, and writes `[offsite]`. */
+  initOffsite(request: OffsiteInitRequest): Promise<Answer<Offsite>>;
+  /** Backs up every target and the fleet. It answers once all is in the bucket. */
+  backUpOffsite(request: OffsiteBackupRequest): Promise<Answer<Offsite>>;
   /** A build that is sealed in the fleet or was taken in. */
   build(build: string): Promise<Answer<BuildAnswer>>;
   exportBuild(build: string): Promise<Answer<ExportedBuild>>;
@@ -294,6 +301,9 @@ export function createClient(socket: DaemonAddress): Client {
     adopt: (request) => post('/v1/adoptions', request),
     backups: (target) => get(`/v1/targets/${encodeURIComponent(target)}/backups`),
     verifyBackup: (target, file) => post('/v1/backups/verify', { target, file }),
+    offsite: () => get('/v1/offsite'),
+    initOffsite: (request) => post('/v1/offsite', request),
+    backUpOffsite: (request) => post('/v1/offsite/backups', request),
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),
     exportBuild: (build) => post(`/v1/builds/${encodeURIComponent(build)}/export`, {}),
     takeBuild: (target, directory) => post('/v1/builds', { target, directory }),

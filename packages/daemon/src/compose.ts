@@ -139,6 +139,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     if (event.event === 'outcome') void drivers.routeSettings.follow(targetOf(event.target));
     bindings.hear(event);
     certificates.hear(event);
+    if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
@@ -151,6 +152,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   const parts = {
     ...apiParts(ground, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
     backups: backups.parts,
+    offsite: backups.offsite,
     drafting: { ground, drivers },
     ending,
   };
@@ -204,7 +206,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       keeper.stop();
       notifiers.stop();
       self.stop();
-      const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
+      const backupsEnded = Promise.all([backups.scheduler.stop(), backups.uploader.stop(), drivers.backup.close()]);
       engine.releases.endWaits();
       await Promise.all([drivers.agents.close(), server.close(), tenants.close(), telemetry.stop()]);
       adoptions.stop();

@@ -1,4 +1,5 @@
 import { agents } from './agents.ts';
+import { offsite } from './offsite.ts';
 import { names, operation, several, shop } from './operation.ts';
 import { promises } from './promises.ts';
 import { region } from './region.ts';
@@ -15,4 +16,5 @@ export const CHAPTERS: Readonly<Record<string, Chapter>> = {
   several,
   names,
   agents,
+  lost: offsite,
 };

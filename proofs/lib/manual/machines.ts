@@ -16,7 +16,13 @@ export interface Machines {
   get(name: string): Promise<Machine>;
 }
 
-const REGION = ['web1', 'web2'];
+/** Machines that share a network and a bucket. */
+const SITES = [
+  ['web1', 'web2'],
+  ['lost', 'fresh'],
+];
+/** `idunn setup` has not run there. */
+const BARE = 'fresh';
 /** It has an ACME authority on its loopback. */
 const WITH_AUTHORITY = 'names';
 /** It has a later version of Idunn in /mnt. */
@@ -48,22 +54,28 @@ export async function makeMachines(scope: Pick<Scope, 'after'>): Promise<Machine
     return machine;
   }
 
-  async function region(): Promise<readonly Machine[]> {
-    const { hosts, minio } = await makeSite(scope, REGION);
+  async function site(names: readonly string[]): Promise<readonly Machine[]> {
+    const { hosts, minio } = await makeSite(scope, names);
     const variables = [`BUCKET=${minio.url}`, ...hosts.map(({ name, address }) => `${name.toUpperCase()}=${address}`)];
     for (const host of hosts) {
       await furnish(host, work, hosts.map(({ name, address }) => `${address} ${name}`).join('\n'));
       await appendFile(host.path('/root/manual/prelude.sh'), `${variables.join('\n')}\n`);
     }
-    await Promise.all(hosts.map((host) => host.sh('source /root/manual/prelude.sh; idunn setup --yes; start_sshd')));
+    await Promise.all(
+      hosts.map((host) =>
+        host.sh(`source /root/manual/prelude.sh; ${host.name === BARE ? '' : 'idunn setup --yes; '}start_sshd`),
+      ),
+    );
     return hosts;
   }
 
   const made = new Map<string, Promise<Machine>>();
-  let members: Promise<readonly Machine[]> | undefined;
+  const sites = new Map<readonly string[], Promise<readonly Machine[]>>();
   return {
     async get(name) {
-      const member = REGION.includes(name) ? (await (members ??= region()))[REGION.indexOf(name)] : undefined;
+      const names = SITES.find((one) => one.includes(name));
+      if (names !== undefined && !sites.has(names)) sites.set(names, site(names));
+      const member = names && (await sites.get(names))?.[names.indexOf(name)];
       if (member !== undefined) return member;
       const machine = made.get(name) ?? single(name);
       made.set(name, machine);

@@ -2,7 +2,7 @@ import type { Chapter } from './step.ts';
 
 const GUIDE = 'docs/guides/two-machines.md';
 const PLACES = { 'https://s3.example.org/acme-idunn': '$BUCKET', '10.0.0.11': '$WEB1', '10.0.0.12': '$WEB2' };
-const BUCKET_KEY = {
+export const BUCKET_KEY = {
   'access key id': 'source /root/bucket-key; echo $AWS_ACCESS_KEY_ID',
   'secret access key': 'source /root/bucket-key; echo $AWS_SECRET_ACCESS_KEY',
 };

@@ -27,6 +27,8 @@ export const INCIDENT_CODES = [
   'lease-row-unreadable',
   'machine-removed',
   'observer-unreachable',
+  'offsite-failed',
+  'offsite-overdue',
   'operator-required',
   'policy-unreadable',
   'presence-lapsed',

@@ -82,7 +82,7 @@ export async function restoreFleet(environment: Environment, options: RestoreFle
 }
 
 /** The directory that is named, else the fleet that is found, else the place where one would be found. It is made. */
-async function fleetDirectory(environment: Environment, option: string | undefined): Promise<Answer<string>> {
+export async function fleetDirectory(environment: Environment, option: string | undefined): Promise<Answer<string>> {
   const { directory, home, root } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
   const found = await locateFleet({ option, directory, home, variable });

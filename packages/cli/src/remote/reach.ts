@@ -15,6 +15,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
+    ['offsite init', 'offsite list', 'offsite backup'],
     ['drain', 'move', 'rebalance', 'update begin'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),
@@ -23,6 +24,7 @@ const REMOTE: ReadonlySet<string> = new Set(
 /** The options that are carried, of commands whose other options name files of the server. */
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   backup: ['list', 'reason'],
+  'offsite init': ['key', 'recipient', 'instanceRole'],
   'region init': ['address', 'machine', 'name', 'instanceRole'],
   'region join': ['address', 'machine'],
   remove: ['confirm', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],

@@ -21,6 +21,7 @@ export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswe
 }
 
 export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
+  const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
   const rows = backups.map((one) =>
     [
       dateTimeOf(one.takenAt),
@@ -28,10 +29,13 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
       bytes(one.bytes),
       one.stateSchema,
       one.actor,
+      ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
       one.reason === null ? one.file : `${one.file}  (${one.reason})`,
     ].map(printable),
   );
-  const head = ['taken', 'kind', 'size', 'schema', 'by', 'file'].map((word) => style.dim(word));
+  const head = ['taken', 'kind', 'size', 'schema', 'by', ...(showsOffsite ? ['off-site'] : []), 'file'].map((word) =>
+    style.dim(word),
+  );
   const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
   return [
     ...(rows.length === 0 ? [none] : table([head, ...rows])),

@@ -37,6 +37,8 @@ export const backup = z.object({
   /** So many of these bytes are holes of sparse files. */
   holeBytes: z.exactOptional(z.int()),
   digest,
+  /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */
+  offsite: z.exactOptional(z.boolean()),
 });
 
 export const backups = z.object({

@@ -18,6 +18,7 @@ export * from './live.ts';
 export * from './machine.ts';
 export * from './maintenance.ts';
 export * from './new-service.ts';
+export * from './offsite.ts';
 export * from './package.ts';
 export * from './plan.ts';
 export * from './push.ts';

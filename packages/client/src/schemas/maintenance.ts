@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';
+import type { NamedBucket, OffsiteFetched, StoredBackup, TargetRecovery } from './offsite.ts';
 
 /** `build` is `null` for a daemon that does not name its build, and whose files have been replaced. */
 const idunnVersion = z.object({ version: z.string().max(64), build: z.string().max(64).nullable() });
@@ -94,6 +95,13 @@ export interface FleetCheck {
   readonly elsewhere?: readonly string[];
 }
 
+/** A fleet that was restored from a bucket, and what is left to do. */
+export interface FleetRecovery {
+  readonly source: string;
+  readonly restored: FleetRestore;
+  readonly targets: readonly TargetRecovery[];
+}
+
 /** What the command has done by a program of the daemon's package, with or without a daemon. */
 export interface MaintenanceOrders {
   /** Reads the files, and a copy of the records. */
@@ -112,4 +120,25 @@ export interface MaintenanceOrders {
     ask: { readonly file: string; readonly confirm: string | null; readonly reason: string | null };
     answer: FleetRestore;
   };
+  /** Decrypts a backup of the fleet's bucket into `directory`. `name`: a subject for its newest, or a file's name. */
+  fetch: {
+    ask: { readonly name: string; readonly keys: readonly string[]; readonly directory: string };
+    answer: OffsiteFetched;
+  };
+  /** Restores the fleet's own backup from a bucket. Until `endRecovery`, a repeat gives the first answer. */
+  recover: {
+    ask: {
+      readonly bucket: NamedBucket;
+      readonly keys: readonly string[];
+      readonly source: string | null;
+      readonly confirm: string | null;
+    };
+    answer: FleetRecovery;
+  };
+  /** Decrypts a target's backup for a recovery, in place of the one before. Answers the file. */
+  fetchForRecovery: {
+    ask: { readonly bucket: NamedBucket; readonly keys: readonly string[]; readonly backup: StoredBackup };
+    answer: string;
+  };
+  endRecovery: { ask: null; answer: null };
 }

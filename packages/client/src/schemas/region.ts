@@ -73,8 +73,8 @@ export const regionAnswer = z.object({
   troubles: z.array(z.object({ subject: z.string(), code: z.string(), detail: z.string() })),
 });
 
-const entering = { address: name, machine: z.exactOptional(name) };
-const credentials = z.union([
+const entering = { address: name, machine: z.exactOptional(name), caFile: z.exactOptional(z.string().max(4_096)) };
+export const bucketCredentials = z.union([
   z.literal('instance-role'),
   z.strictObject({ file: z.string().max(4_096) }),
   z.strictObject({ text: z.string().max(16_384) }),
@@ -87,7 +87,7 @@ export const regionRequest = z.discriminatedUnion('action', [
     bucket: z.string().max(2_048),
     name: z.exactOptional(name),
     /** Left out: those that `[region]` names already. */
-    credentials: z.exactOptional(credentials),
+    credentials: z.exactOptional(bucketCredentials),
     ...entering,
   }),
   z.strictObject({ action: z.literal('join'), code: z.string().max(32_768), ...entering }),

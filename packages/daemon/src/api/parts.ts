@@ -19,6 +19,8 @@ import type {
   KeyAnswer,
   Keys,
   LadderAnswer,
+  Offsite,
+  OffsiteInitRequest,
   PlanAnswer,
   PlannedPolicy,
   Releases,
@@ -54,6 +56,12 @@ export interface BackupParts {
   /** Checks a file as a restore of the target would. */
   check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
   list(target: string): Promise<Outcome<Backups>>;
+}
+
+export interface OffsiteParts {
+  list(): Promise<Outcome<Offsite>>;
+  init(request: OffsiteInitRequest): Promise<Outcome<Offsite>>;
+  backUp(by: Requester, signal: AbortSignal): Promise<Outcome<Offsite>>;
 }
 
 export interface SecretParts {
@@ -128,6 +136,7 @@ export interface ApiParts {
   /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;
+  readonly offsite?: OffsiteParts;
   readonly certificates: CertificateParts;
   readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<unknown>>;
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;

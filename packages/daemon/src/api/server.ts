@@ -31,6 +31,7 @@ import { jobsRoutes } from './jobs-route.ts';
 import { liveRoute } from './live-route.ts';
 import { logsRoutes } from './logs-route.ts';
 import { machineRoutes } from './machine-routes.ts';
+import { offsiteRoutes } from './offsite-routes.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
@@ -230,6 +231,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
   const knowsAtHome: typeof knows = async (target) => atHome(parts, target, await knows(target));
   backupRoutes(server, parts, knows, knowsAtHome);
+  offsiteRoutes(server, parts);
   batchRoutes(server, parts, knows);
   certificateRoutes(server, parts, knows);
   adoptionRoute(server, parts, knows);

@@ -72,7 +72,7 @@ export class BackupKeeper {
     const taken = await this.#drivers.backup.take(request, signal);
     if (!taken.ok) return taken;
     const { bytes, manifest } = taken.value;
-    await this.#record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
+    await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
     return taken;
   }
 
@@ -83,7 +83,7 @@ export class BackupKeeper {
     return this.#drivers.backup.check({ id, file, state: plan.value.state }, signal);
   }
 
-  async list(target: string, { directory }: BackupSettings): Promise<Outcome<BackupListing>> {
+  async list(target: string, { directory }: Pick<BackupSettings, 'directory'>): Promise<Outcome<BackupListing>> {
     return listBackups(directory, target).then(ok, (error: unknown) =>
       refused(refusal('backup-unreadable', `${directory} cannot be read: ${String(error)}.`)),
     );
@@ -103,28 +103,30 @@ export class BackupKeeper {
     return listed.ok ? listed.value.backups.filter(isOurs) : [];
   }
 
-  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so does `kept`. */
+  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so do `kept`. */
   async prune(
     target: string,
     settings: BackupSettings,
     newest: string,
     kind = 'scheduled',
-    kept = newest,
+    kept: readonly string[] = [],
   ): Promise<void> {
-    const older = (await this.scheduled(target, settings, kind)).filter(({ file }) => file !== newest && file !== kept);
+    const older = (await this.scheduled(target, settings, kind)).filter(
+      ({ file }) => file !== newest && !kept.includes(file),
+    );
     for (const { file } of older.slice(settings.keep - 1)) {
       await unlink(file);
-      await this.#record(IDUNN, 'backup.deleted', target, { file });
+      await this.record(IDUNN, 'backup.deleted', target, { file });
     }
   }
 
   /** A deployment has taken a backup. Those before a change of the schema stay for ever. */
   async note({ file, bytes, manifest: { target, digest, kind } }: BackupFile): Promise<void> {
-    await this.#record(IDUNN, 'backup.taken', target, { file, bytes, digest });
+    await this.record(IDUNN, 'backup.taken', target, { file, bytes, digest });
     if (kind !== 'deployment') return;
     // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
     const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
-    await this.prune(target, this.settingsOf(target), file, kind, cut?.backup);
+    await this.prune(target, this.settingsOf(target), file, kind, cut?.backup ? [cut.backup] : []);
   }
 
   /** A target that never served here has the state that its next deployment would have. */
@@ -141,7 +143,7 @@ export class BackupKeeper {
       : ok({ ...plan, state });
   }
 
-  async #record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {
+  async record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {
     const { store, machine } = this.#ground;
     await store.commit({
       mutations: [],

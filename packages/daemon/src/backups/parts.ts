@@ -1,24 +1,53 @@
+import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { nextTime } from '@idunn/release';
-import type { BackupParts } from '../api/parts.ts';
+import type { BackupParts, OffsiteParts } from '../api/parts.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
+import { localBackup } from '../offsite/local.ts';
+import { composeOffsite } from '../offsite/parts.ts';
+import { isCovered } from '../offsite/settings.ts';
+import type { OffsiteUploader } from '../offsite/uploader.ts';
 import { BackupKeeper } from './keeper.ts';
 import { BackupScheduler } from './scheduler.ts';
+import { scheduledSettings } from './settings.ts';
 
 /** The backups of a fleet: what the API speaks for, and the scheduler, which begins with its first `look`. */
 export function composeBackups(
   ground: Ground,
   drivers: Drivers,
   engine: EngineApi,
-): { readonly parts: BackupParts; readonly scheduler: BackupScheduler } {
+): {
+  readonly parts: BackupParts;
+  readonly scheduler: BackupScheduler;
+  readonly offsite: OffsiteParts;
+  readonly uploader: OffsiteUploader;
+} {
   const { fleet, machine } = ground;
   const keeper = new BackupKeeper(ground, drivers);
-  const scheduler = new BackupScheduler({
-    keeper,
+  const look = (): void => scheduler.look();
+  const { parts: offsite, uploader } = composeOffsite(ground, { keeper, source: drivers.source, look }, engine);
+  const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
+  const scheduler: BackupScheduler = new BackupScheduler({
+    keeper: {
+      settingsOf,
+      servedPlan: (target) => keeper.servedPlan(target),
+      scheduled: (target, settings) => keeper.scheduled(target, settings),
+      take: (...order) => keeper.take(...order),
+      async prune(target, settings, newest) {
+        uploader.taken();
+        // A binding with a fault may be one whose backups belong in the bucket.
+        const now = fleet.last.fleet;
+        const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
+        const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
+        const awaited = uploader.awaited(own).map(({ file }) => file);
+        await keeper.prune(target, settings, newest, 'scheduled', awaited);
+      },
+    },
+    settled: () => uploader.look(),
     targets: () => new Map(fleet.last.targets.map((target) => [target, fleet.last.fleet.bindings.has(target)])),
     report: (...said) => engine.reportBackups(...said),
     clock: machine.clock,
@@ -29,14 +58,18 @@ export function composeBackups(
     async take({ target, to }, by, signal) {
       // A binding with a fault hides its backup directory.
       const bound = to === undefined ? await fleet.readFor(target) : ok(null);
-      return bound.ok ? answered(await keeper.take({ target, kind: 'manual', by, to }, signal)) : bound;
+      if (!bound.ok) return bound;
+      const taken = await keeper.take({ target, kind: 'manual', by, to }, signal);
+      uploader.taken();
+      uploader.look();
+      return answered(taken);
     },
     check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
     async list(target) {
       const bound = await fleet.readFor(target);
       if (!bound.ok) return bound;
       scheduler.look();
-      const settings = keeper.settingsOf(target);
+      const settings = settingsOf(target);
       const listed = await keeper.list(target, settings);
       if (!listed.ok) return listed;
       const { directory, schedule, keep } = settings;
@@ -47,12 +80,15 @@ export function composeBackups(
         target,
         directory,
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
-        backups: listed.value.backups.map(answerOf),
+        backups: listed.value.backups.map((one) => {
+          const isThere = uploader.holds(basename(one.file));
+          return { ...answerOf(one), ...(isThere === null ? {} : { offsite: isThere }) };
+        }),
         unreadable: [...listed.value.unreadable],
       });
     },
   };
-  return { parts, scheduler };
+  return { parts, scheduler, offsite, uploader };
 }
 
 const answerOf = ({ manifest, ...file }: BackupFile): BackupAnswer => ({

@@ -15,6 +15,8 @@ export interface SchedulerMeans {
   /** Targets that have a binding file, and whether it is free of faults. */
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
+  /** Is called when all that was due is done. */
+  readonly settled?: () => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
@@ -46,6 +48,7 @@ export class BackupScheduler {
     this.#follow();
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
+      this.#means.settled?.();
       this.#rest();
     });
     this.#rest();
@@ -104,10 +107,12 @@ export class BackupScheduler {
     const { signal } = this.#stop;
     if (signal.aborted) return;
     const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
-    if (!taken.ok) return this.#failed(target, watched, taken.refusal.reason);
+    // Nobody asked for a backup of this target by name, and its program may not have written anything yet.
+    const isIdle = !taken.ok && taken.refusal.code === 'nothing-to-back-up' && watched.settings.isImplied === true;
+    if (!taken.ok && !isIdle) return this.#failed(target, watched, taken.refusal.reason);
     watched.dueMs = after(watched, clock.wallMs());
     watched.failure = null;
-    await keeper.prune(target, watched.settings, taken.value.file);
+    if (taken.ok) await keeper.prune(target, watched.settings, taken.value.file);
   }
 
   #failed(target: string, watched: Watched, because: string): void {

@@ -1,9 +1,12 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Binding, Directories, Schedule } from '@idunn/release';
+import type { Binding, Directories, Fleet, Schedule } from '@idunn/release';
+import { isCovered } from '../offsite/settings.ts';
 
 /** Scheduled backups that are kept if the binding does not say. */
 const KEEP = 7;
+/** The same for a target that is backed up only for the bucket, which keeps the older ones. */
+const KEEP_WITH_BUCKET = 2;
 
 /** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
 export interface BackupSettings {
@@ -12,6 +15,8 @@ export interface BackupSettings {
   readonly isOwn: boolean;
   readonly schedule: Schedule | null;
   readonly keep: number;
+  /** The schedule is that of `[offsite]`. */
+  readonly isImplied?: true;
 }
 
 export function backupSettings(directories: Directories, target: string, binding?: Binding): BackupSettings {
@@ -22,6 +27,13 @@ export function backupSettings(directories: Directories, target: string, binding
     schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
     keep: keep ?? KEEP,
   };
+}
+
+/** `[offsite]` gives its schedule to a target that has none. */
+export function scheduledSettings(own: BackupSettings, fleet: Fleet, target: string): BackupSettings {
+  if (own.schedule !== null || fleet.offsite === undefined || !isCovered(fleet, target)) return own;
+  const keep = fleet.bindings.get(target)?.binding.state?.backup_keep ?? KEEP_WITH_BUCKET;
+  return { ...own, schedule: fleet.offsite.schedule, keep, isImplied: true };
 }
 
 /** The directory for a new backup. If it is missing and cannot be made, the driver says so when it writes there. */

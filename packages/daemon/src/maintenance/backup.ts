@@ -21,6 +21,7 @@ const ATTEMPTS = 3;
 export async function backUpFleet(
   site: Site,
   { to, reason }: { readonly to: string | null; readonly reason: string | null },
+  kind: 'manual' | 'scheduled' = 'manual',
 ): Promise<Outcome<FleetBackup>> {
   const opened = await openFleet(site.directory, site.account);
   if (!opened.ok) return opened;
@@ -30,7 +31,7 @@ export async function backUpFleet(
     const remedy = 'A fleet has records and keys once its daemon has run: idunn daemon --detach.';
     return refused(refusal('nothing-to-back-up', `There is no ${RECORDS} in ${state}.`, { remedy }));
   }
-  const about = { fleet: fleet.id, kind: 'manual', takenAt: new Date(site.clock.wallMs()).toISOString() } as const;
+  const about = { fleet: fleet.id, kind, takenAt: new Date(site.clock.wallMs()).toISOString() } as const;
   if (to === null) await mkdir(join(state, 'backups'), { recursive: true, mode: 0o700 });
   const place = to ?? `${join(state, 'backups')}/`;
   const isDirectory = place.endsWith('/') || statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -47,7 +48,7 @@ export async function backUpFleet(
     schema: 'idunn.backup-manifest/v1' as const,
     ...about,
     target: WHOLE_FLEET,
-    actor: `user:${site.user.name}`,
+    actor: kind === 'manual' ? `user:${site.user.name}` : 'idunn',
     reason,
     revision: ownInstallation().build,
     stateId,

@@ -25,6 +25,11 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   backup: backUpFleet,
   verify: verifyFleetBackup,
   restore: restoreFleet,
+  // The S3 client is large, and only these need it.
+  fetch: async (site, ask) => (await import('./fetch.ts')).fetchBackup(site, ask),
+  recover: async (site, ask) => (await import('./recover.ts')).recoverFleet(site, ask),
+  fetchForRecovery: async (site, ask) => (await import('./recover.ts')).fetchForRecovery(site, ask),
+  endRecovery: async (site) => (await import('./recover.ts')).endRecovery(site),
 };
 
 interface Orders<K extends Kind> {

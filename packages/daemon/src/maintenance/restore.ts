@@ -37,6 +37,8 @@ interface RestoreOrder {
 export async function restoreFleet(
   site: Site,
   { file, confirm, reason }: RestoreOrder,
+  /** Reads the backup's records, before those of the old machine's deployments are dropped. */
+  inspect?: (store: RecordStore) => Promise<void>,
 ): Promise<Outcome<FleetRestore>> {
   const { directory } = site;
   await using scratch = await scratchIn(directory);
@@ -74,6 +76,7 @@ export async function restoreFleet(
       const remedy = `Name a later backup. If no other machine runs ${unclaimed}, delete [region] from the binding.`;
       return refused(refusal('fleet-exists', why, { remedy }));
     }
+    await inspect?.(store);
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);

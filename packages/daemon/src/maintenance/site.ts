@@ -12,6 +12,7 @@ import { ALL_KINDS, type DaemonHost } from '../ground.ts';
 export interface Site extends Pick<DaemonHost, 'account' | 'user' | 'clock' | 'timers'> {
   /** The fleet's directory. */
   readonly directory: string;
+  readonly signal?: AbortSignal;
 }
 
 export const namesIn = (directory: string): Promise<readonly string[]> =>
@@ -33,10 +34,10 @@ export async function scratchIn(parent: string): Promise<AsyncDisposable & { rea
 
 /** The verified copy of databases and directories that may be written meanwhile. Answers its flaws. */
 export async function copyStores(
-  { timers }: Site,
+  { timers, signal = new AbortController().signal }: Site,
   orders: { readonly from: string; readonly to: string; readonly stores: readonly StateStore[] },
 ): Promise<Outcome<readonly string[]>> {
-  const site = { activation: 'maintenance', timers, signal: new AbortController().signal };
+  const site = { activation: 'maintenance', timers, signal };
   const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, site);
   if (copied.kind === 'copied') return ok((copied.flaws ?? []).filter((flaw) => !isOmission(flaw)));
   return 'because' in copied

@@ -7,10 +7,10 @@ import { RECORDS } from '../ground.ts';
 import { FLEET_STATE } from './content.ts';
 import { type Site, scratchIn, withCopy } from './site.ts';
 
-export const archiverSite = ({ timers }: Site): CopySite => ({
+export const archiverSite = ({ timers, signal = new AbortController().signal }: Site): CopySite => ({
   activation: 'maintenance',
   timers,
-  signal: new AbortController().signal,
+  signal,
 });
 
 export const answerOf = (

@@ -60,6 +60,7 @@ export async function enter(ground: Ground, request: Entering): Promise<Outcome<
       bucket: url,
       credentials_file: file,
       credentials: file === null ? 'instance-role' : null,
+      ...(request.caFile === undefined ? {} : { ca_file: request.caFile }),
       address: request.address,
     }),
   );

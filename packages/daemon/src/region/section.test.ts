@@ -25,3 +25,9 @@ copy_every = "1s"\n[region.end]\nname = "x"\n\n# our ports\n[ports]\nfrom = 1\n`
   );
   assert.equal(withoutSection(changed), 'id = "a"\n# our ports\n[ports]\nfrom = 1\n');
 });
+
+test('a list replaces one of several lines, in the table that is named', () => {
+  const before = '[offsite]\nrecipients = [ # [ours]\n  "a",\n]\nkeep_days = 3\n\n[region]\nbucket = "r"\n';
+  const after = '[offsite]\nbucket = "o"\nrecipients = ["b"]\nkeep_days = 3\n\n[region]\nbucket = "r"\n';
+  assert.equal(withSection(before, { bucket: 'o', recipients: ['b'] }, 'offsite'), after);
+});

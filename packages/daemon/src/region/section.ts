@@ -1,21 +1,21 @@
-// `[region]` in the text of fleet.toml. Everything else in the file stays as the user wrote it.
+// A table in the text of fleet.toml. Everything else in the file stays as the user wrote it.
 
 /** The keys that `init` and `join` own. `null` takes a key out. */
-export type SectionValues = Readonly<Record<string, string | null>>;
+export type SectionValues = Readonly<Record<string, string | readonly string[] | null>>;
 
 const HEADER = /^\s*\[/;
-const REGION = /^\s*\[\s*region\s*\]/;
 const REGION_OR_BELOW = /^\s*\[+\s*region\s*[.\]]/;
 
 /** Each line with its own ending. */
 const linesOf = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+$/g) ?? [];
 
-/** Sets keys of `[region]`, and adds the table where it is missing. A line that says so already is left alone. */
-export function withSection(text: string, values: SectionValues): string {
+/** Sets keys of a table, and adds it where it is missing. A line that says so already is left alone. */
+export function withSection(text: string, values: SectionValues, table = 'region'): string {
+  const header = new RegExp(String.raw`^\s*\[\s*${table}\s*\]`);
   const end = text.includes('\r\n') ? '\r\n' : '\n';
   const lines = linesOf(text.endsWith('\n') ? text : text + end);
-  if (!lines.some((line) => REGION.test(line))) lines.push(end, `[region]${end}`);
-  const head = lines.findIndex((line) => REGION.test(line));
+  if (!lines.some((line) => header.test(line))) lines.push(end, `[${table}]${end}`);
+  const head = lines.findIndex((line) => header.test(line));
   let after = head;
   for (const [key, value] of Object.entries(values)) {
     const pattern = new RegExp(String.raw`^\s*${key}\s*=\s*(?:"([^"]*)"|'([^']*)')?`);
@@ -28,6 +28,10 @@ export function withSection(text: string, values: SectionValues): string {
     } else if (at === -1) {
       after += 1;
       lines.splice(after, 0, wanted + end);
+    } else if (typeof value !== 'string') {
+      const last = lines.findIndex((line, index) => index >= at && /^[^#]*\]/.test(line));
+      lines.splice(at, last - at + 1, wanted + end);
+      after = at;
     } else {
       const [, basic, literal] = pattern.exec(lines[at] ?? '') ?? [];
       if ((basic ?? literal) !== value) lines[at] = (lines[at] ?? '').replace(pattern, () => wanted);

@@ -19,6 +19,7 @@ import {
 import { type Bubblewrap, pathOf } from '../bubblewrap/find.ts';
 import { unlinkIfThere } from '../files.ts';
 import { EndedEarly } from './batch.ts';
+import { writeBundle } from './bundle.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';
 import { Checkout } from './checkout.ts';
 import { transportOf } from './command.ts';
@@ -72,6 +73,8 @@ export interface GitSource extends SourcePort, PushPort {
     use: (view: CommitView) => Promise<T>,
     signal: AbortSignal,
   ): Promise<Outcome<T>>;
+  /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
+  bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
   /** Whether a local origin can be read now; nothing is fetched, and the network is not asked. */
   readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
 }
@@ -316,6 +319,11 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       return now.ok ? ok(now.value.git.reader) : now;
     },
     readable: (origin, signal) => opened(origin, signal, ({ git }) => readable(git, origin, signal)),
+    bundle: (target, file, signal) =>
+      opened<'written' | 'absent'>(target, signal, async ({ git, directoryOf }) => {
+        const directory = directoryOf(target);
+        return existsSync(directory) ? writeBundle({ git, directory, signal }, file) : ok('absent');
+      }),
     look: (asked, use, signal) =>
       opened(asked.origin, signal, async ({ git, directoryOf }) => {
         // No target has this name.

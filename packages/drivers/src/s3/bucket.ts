@@ -1,5 +1,5 @@
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import type { BlobBucket } from '@idunn/region';
+import type { BlobBucket, Listed } from '@idunn/region';
 import { blobsOf, PART_SIZES, type PartSizes } from './blobs.ts';
 import { connect } from './connection.ts';
 import { explain } from './faults.ts';
@@ -15,6 +15,8 @@ export interface S3Bucket extends BlobBucket {
    * refusal names what is wrong with it or with the settings.
    */
   test(size: RaceSize): Promise<Outcome<RaceSize>>;
+  /** Like `list`, with the refusal that says what to mend. */
+  objects(prefix: string): Promise<Outcome<readonly Listed[]>>;
   /** Closes the connections. */
   close(): void;
 }
@@ -37,6 +39,11 @@ export async function createBucket(settings: BucketSettings, limits: BucketLimit
     location,
     ...recordsOf(requests, connection),
     ...blobs,
+    objects: (prefix) =>
+      requests.list(prefix).then(
+        ({ objects }) => ok(objects),
+        (error) => refused(explain(error, location)),
+      ),
     async test(size) {
       const written: string[] = [];
       const failure = await raceTest(requests, connection, size, written).then(

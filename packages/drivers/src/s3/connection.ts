@@ -1,5 +1,6 @@
 import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import { type Outcome, ok, systemClock } from '@idunn/kernel';
+import { trustedAuthorities } from './authorities.ts';
 import type { BucketKey } from './credentials.ts';
 import { Refused } from './faults.ts';
 import { type BucketLocation, parseBucketUrl } from './location.ts';
@@ -29,8 +30,12 @@ export async function connect(settings: BucketSettings): Promise<Outcome<S3Conne
   const first = settings.credentials === 'instance-role' ? ok(null) : await readKey(settings);
   if (!first.ok) return first;
   const credentials = keyProvider(settings, first.value);
+  const trusted = location.value.endpoint.startsWith('https:') ? await trustedAuthorities(settings.caFile) : ok(null);
+  if (!trusted.ok) return trusted;
+  const httpsAgent = trusted.value === null ? {} : { secureContext: trusted.value };
+  const requestHandler = { connectionTimeout: CONNECT_MS, socketTimeout: STALL_MS, httpsAgent };
   const client = (maxAttempts: number): S3Client =>
-    new S3Client({ ...configurationOf(location.value), credentials, maxAttempts });
+    new S3Client({ ...configurationOf(location.value), requestHandler, credentials, maxAttempts });
   return ok({ location: location.value, records: client(1), blobs: client(4), quotesTags: false });
 }
 
@@ -63,5 +68,4 @@ const configurationOf = ({ endpoint, signingRegion, pathStyle }: BucketLocation)
   requestChecksumCalculation: 'WHEN_REQUIRED',
   responseChecksumValidation: 'WHEN_REQUIRED',
   expectContinueHeader: false,
-  requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: STALL_MS },
 });

@@ -64,7 +64,8 @@ export function explain(error: unknown, { endpoint, bucket, prefix, signingRegio
   if (code === 'EPROTO') return refusal('bucket-url-invalid', `${store} does not speak TLS on that port.`);
   if (code !== undefined && /CERT|SIGNATURE/.test(code)) {
     return refusal('bucket-unreachable', `${store} has a certificate that is not trusted: ${firstLine(error)}.`, {
-      remedy: "Use the name that the certificate has, or add its authority to this machine's trusted certificates.",
+      remedy:
+        'Use the name that the certificate has. For a private authority, name its PEM file with --ca-file or as ca_file in fleet.toml.',
     });
   }
   if (status === undefined)

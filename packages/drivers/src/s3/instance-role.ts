@@ -35,7 +35,7 @@ export async function readInstanceRole(metadataUrl: string): Promise<Outcome<Buc
   } catch (error) {
     return refused(
       refusal('bucket-credentials-unusable', `The instance's role gave no key: ${messageOf(error)}.`, {
-        remedy: 'Attach a role to this EC2 instance, or name a credentials_file in [region].',
+        remedy: 'Attach a role to this EC2 instance, or name a credentials_file in fleet.toml.',
       }),
     );
   }

@@ -5,6 +5,8 @@ import { EC2_METADATA_URL, readInstanceRole } from './instance-role.ts';
 export interface BucketSettings {
   readonly url: string;
   readonly credentials: { readonly file: string } | 'instance-role' | BucketKey;
+  /** A PEM file of the authorities that are trusted for the store. */
+  readonly caFile?: string;
   /** The metadata service that `instance-role` asks; EC2's otherwise. */
   readonly metadataUrl?: string;
 }

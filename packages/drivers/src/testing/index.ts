@@ -15,7 +15,7 @@ export {
   NO_MINIO,
   startMinio,
 } from '../s3/testing/minio.ts';
-export { type HeldRequest, ignoring, startProxy } from '../s3/testing/proxy.ts';
+export { type HeldRequest, ignoring, s3Error, startProxy } from '../s3/testing/proxy.ts';
 export { supervisorContract } from '../supervisor/testing/contract.ts';
 export { managerContract } from '../supervisor/testing/manager-contract.ts';
 export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';

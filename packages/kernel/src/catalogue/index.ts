@@ -19,6 +19,7 @@ import { machinesErrors } from './machines.ts';
 import { migrationRunsErrors } from './migration-runs.ts';
 import { migrationsErrors } from './migrations.ts';
 import { newServiceErrors } from './new-service.ts';
+import { offsiteErrors } from './offsite.ts';
 import { optionalDriversErrors } from './optional-drivers.ts';
 import { pageErrors } from './page.ts';
 import { policiesErrors } from './policies.ts';
@@ -53,6 +54,7 @@ export const catalogueByRoom = {
   drivers: driversErrors,
   'optional drivers': optionalDriversErrors,
   backup: backupErrors,
+  offsite: offsiteErrors,
   'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteFlipErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
   graph: graphErrors,
@@ -90,6 +92,7 @@ const parts = {
   ...connectionErrors,
   ...machinesErrors,
   ...backupErrors,
+  ...offsiteErrors,
   ...sitePlansErrors,
   ...sitesErrors,
   ...siteFlipErrors,

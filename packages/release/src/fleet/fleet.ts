@@ -8,6 +8,7 @@ import type { HaproxySettings } from './haproxy.ts';
 import type { MachinesSettings } from './machines.ts';
 import type { NginxSettings } from './nginx.ts';
 import type { NomadSettings } from './nomad.ts';
+import { type OffsiteSettings, offsiteSettings } from './offsite.ts';
 import type { PageSettings } from './page.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
@@ -47,6 +48,8 @@ export interface Fleet {
   readonly registry?: RegistrySettings;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
+  /** Absent: backups stay on this machine. */
+  readonly offsite?: OffsiteSettings;
   /** Absent: the usual places. */
   readonly nginx?: NginxSettings;
   /** Profile name to its targets. */
@@ -113,6 +116,7 @@ export function assembleFleet(
       ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
+      ...(fleet.offsite === undefined ? {} : { offsite: offsiteSettings(fleet.offsite) }),
       ...(fleet.registry === undefined ? {} : { registry: fleet.registry }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       ...(fleet.page === undefined ? {} : { page: fleet.page }),

@@ -1,20 +1,18 @@
 import { isIP } from 'node:net';
 import { isPrivateAddress } from '@idunn/kernel';
 import { z } from 'zod';
-import { absolutePath, id, positive, word } from '../configuration/fields.ts';
+import { id, positive, word } from '../configuration/fields.ts';
 import { span } from '../configuration/span.ts';
+import { type BucketAccess, bucketAccess, bucketFields, hasOneCredential, ONE_CREDENTIAL } from './bucket.ts';
 
 /** Where a member's router listens for the other members, unless its address names a port. */
 export const REGION_PORT = 7447;
 
 /** The `[region]` of fleet.toml. */
-export interface RegionSettings {
+export interface RegionSettings extends BucketAccess {
   readonly name: string;
   /** This machine's name among the members. */
   readonly machine: string;
-  /** The URL, which the bucket's driver reads. `bucket_region` is its parameter `region`. */
-  readonly bucket: string;
-  readonly credentials: { readonly file: string } | 'instance-role';
   /** Where the other members reach this machine's router: `HOST:PORT`, an IPv6 host in brackets. */
   readonly address: string;
   readonly copyEveryMs: number;
@@ -56,16 +54,7 @@ export const regionTable = z
   .strictObject({
     name: id,
     machine: id,
-    bucket: z
-      .string()
-      .max(2_048)
-      .regex(/^[^\s@#]+$/, 'a URL such as https://s3.example.org/BUCKET, without a password'),
-    bucket_region: z
-      .string()
-      .regex(/^[\w-]{1,64}$/, 'a region of the store, such as eu-central-1')
-      .optional(),
-    credentials_file: absolutePath.optional(),
-    credentials: z.literal('instance-role').optional(),
+    ...bucketFields,
     address: z
       .string()
       .refine(
@@ -87,19 +76,14 @@ export const regionTable = z
       .optional(),
     scale: z.strictObject({ command, least: positive(1_000).default(2) }).optional(),
   })
-  .refine(
-    ({ credentials, credentials_file: file }) => (credentials === undefined) !== (file === undefined),
-    'either credentials_file, or credentials = "instance-role"',
-  );
+  .refine(hasOneCredential, ONE_CREDENTIAL);
 
 export function regionSettings(table: z.infer<typeof regionTable>): RegionSettings {
-  const { name, machine, rebalance, credentials_file: file, end } = table;
+  const { name, machine, rebalance, end } = table;
   return {
     name,
     machine,
-    bucket:
-      table.bucket_region === undefined ? table.bucket : `${table.bucket.split('?')[0]}?region=${table.bucket_region}`,
-    credentials: file === undefined ? 'instance-role' : { file },
+    ...bucketAccess(table),
     address: regionAddress(table.address) ?? table.address,
     copyEveryMs: table.copy_every,
     keepMs: table.keep,

@@ -5,6 +5,7 @@ import { haproxyTable } from './haproxy.ts';
 import { machinesTable } from './machines.ts';
 import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
+import { offsiteTable } from './offsite.ts';
 import { pageTable } from './page.ts';
 import { regionTable } from './region.ts';
 import { registryTable } from './registry.ts';
@@ -98,6 +99,7 @@ export const fleetShape = {
   nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),
   nomad: nomadTable.optional(),
+  offsite: offsiteTable.optional(),
   page: pageTable.optional(),
   socket: socketTables.optional(),
   telemetry: telemetryTable.optional(),

@@ -43,6 +43,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'backup-not-accepted': 'the answer to a restore of a target without state',
   'backup-overdue': 'the daemon reports it; the simulated world schedules no backups',
   'backup-unreadable': 'the answer to a restore; restore.test.ts reaches it',
+  'offsite-failed': 'the daemon reports it; the simulated world schedules no backups',
+  'offsite-overdue': 'the daemon reports it; the simulated world schedules no backups',
   'restore-failed': 'the simulated machine has a driver that restores',
   'restore-unfinished': 'an incident of a restore; restore-state.test.ts reaches it',
   'adopt-interrupted': 'the daemon reports it; the simulated world has no systemd units',

@@ -182,6 +182,9 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     listBackups: get('/v1/targets/:target/backups', 'Kept backups', s.backups),
     backUp: post('/v1/backups', 'Take a backup', s.backupRequest, s.backup),
     verifyBackup: post('/v1/backups/verify', 'Check a file as a restore would', s.checkBackupRequest, s.backup),
+    getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', s.offsite),
+    initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', s.offsiteInitRequest, s.offsite),
+    backUpOffsite: post('/v1/offsite/backups', 'Back up and upload everything', s.offsiteBackupRequest, s.offsite),
   },
   'Secrets and keys': {
     listSecrets: get('/v1/secrets', 'Names of secrets, never a value', s.secretList, { query: texts('target') }),

@@ -2,7 +2,7 @@ import { entries } from '../entry.ts';
 
 export const bucketErrors = entries({
   'bucket-unreachable': {
-    reason: "The region's bucket did not answer.",
+    reason: 'The bucket did not answer.',
     remedy: 'Check the network and the store; idunn doctor tries the bucket. Services keep running meanwhile.',
     blame: 'system',
     retry: 'retryable',
@@ -17,6 +17,12 @@ export const bucketErrors = entries({
     reason: "The bucket's key cannot be read.",
     remedy:
       "Put the lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=… into a file of mode 600 that the daemon's user owns.",
+    blame: 'user',
+    retry: 'final',
+  },
+  'bucket-ca-unusable': {
+    reason: "The file with the store's certificate authority cannot be used.",
+    remedy: "Name a PEM file with the authority's certificate as ca_file, or leave ca_file out.",
     blame: 'user',
     retry: 'final',
   },

@@ -1,0 +1,53 @@
+// What the commands that are given a bucket share.
+import { resolve } from 'node:path';
+import { type Answer, answered, type OffsiteInitRequest } from '@idunn/client';
+import { type CommonOptions, type Context, openContext } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { startDaemon } from '../edge/start-daemon.ts';
+import { decline } from '../upgrade/decline.ts';
+
+export interface CredentialOptions {
+  readonly credentialsFile?: string;
+  readonly instanceRole?: boolean;
+}
+
+const INPUT_LIMIT_BYTES = 16_000;
+
+/** The daemon does the work, so one is started where none runs. */
+export async function withDaemon(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return opened;
+  const running = await opened.value.client.version();
+  if (running.ok) return opened;
+  if (running.refusal.code !== 'daemon-unreachable' || opened.value.server !== undefined) return running;
+  environment.err.write('No daemon runs; starting one.\n');
+  const started = await startDaemon(opened.value);
+  return started.ok ? opened : started;
+}
+
+/** `hasKey`: the fleet has a key of the bucket, which stays if none is given. */
+export async function credentialsOf(
+  environment: Environment,
+  options: CredentialOptions,
+  hasKey: boolean,
+): Promise<Answer<Pick<OffsiteInitRequest, 'credentials'>>> {
+  if (options.instanceRole === true) return answered({ credentials: 'instance-role' });
+  if (options.credentialsFile !== undefined) {
+    return answered({ credentials: { file: resolve(environment.directory, options.credentialsFile) } });
+  }
+  const id = await environment.ask(`The bucket’s access key id${hasKey ? ' (Enter keeps the present key)' : ''}: `);
+  // Without a terminal nobody is asked, and standard input is a credentials file.
+  const given = id === null ? await hidden(environment, '') : id.trim();
+  if (given === '') {
+    const remedy = 'Run it on a terminal, or add --credentials-file FILE or --instance-role.';
+    return hasKey ? answered({}) : decline('bucket-credentials-unusable', 'No key was given.', { remedy });
+  }
+  if (id === null) return answered({ credentials: { text: given } });
+  const secret = await hidden(environment, 'Its secret access key (hidden): ');
+  return answered({ credentials: { text: `AWS_ACCESS_KEY_ID="${given}"\nAWS_SECRET_ACCESS_KEY="${secret}"\n` } });
+}
+
+export async function hidden(environment: Environment, text: string): Promise<string> {
+  const input = await environment.secretInput?.({ text, endsWith: 'line' }, INPUT_LIMIT_BYTES);
+  return (input?.subarray(0, INPUT_LIMIT_BYTES).toString() ?? '').trim();
+}

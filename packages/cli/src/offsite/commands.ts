@@ -1,0 +1,88 @@
+import { join, resolve } from 'node:path';
+import type { Answer, Offsite } from '@idunn/client';
+import { type CredentialOptions, credentialsOf, withDaemon } from '../commands/bucket-access.ts';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { maintain } from '../edge/maintenance.ts';
+import { reasonIn } from '../region/members.ts';
+import { renderFetched, renderInit, renderOffsite, renderUploaded } from '../render/offsite.ts';
+import { makeKeyFile, readKeyFile } from './key-file.ts';
+
+export interface OffsiteInitOptions extends CommonOptions, CredentialOptions {
+  readonly caFile?: string;
+  readonly key?: string;
+  readonly recipient?: readonly string[];
+}
+
+/** `idunn offsite init URL`. Run again, it changes the bucket or its key, and keeps the recipients. */
+export async function offsiteInit(
+  environment: Environment,
+  bucket: string,
+  options: OffsiteInitOptions,
+): Promise<number> {
+  const opened = await withDaemon(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const { client, json, style } = context;
+  const present = await client.offsite();
+  const isNew = !present.ok && present.refusal.code === 'offsite-not-configured';
+  const credentials = await credentialsOf(environment, options, !isNew);
+  if (!credentials.ok) return refuse(environment, json, credentials.refusal);
+  const { caFile, key, recipient = [] } = options;
+  const request = {
+    bucket,
+    ...credentials.value,
+    ...(caFile === undefined ? {} : { caFile: resolve(environment.directory, caFile) }),
+  };
+  const keyFile =
+    key === undefined
+      ? isNew && recipient.length === 0
+        ? join(environment.home, 'idunn-offsite.key')
+        : null
+      : resolve(environment.directory, key);
+
+  async function ask(): Promise<Answer<Offsite>> {
+    if (keyFile === null)
+      return client.initOffsite({ ...request, ...(recipient.length > 0 && { recipients: [...recipient] }) });
+    // No key is made for a bucket that does not work, and nothing is encrypted to a key that is not on disk.
+    const tested = await client.initOffsite(request);
+    if (!tested.ok && tested.refusal.code !== 'offsite-key-needed') return tested;
+    const made = await makeKeyFile(keyFile, bucket.trim());
+    return made.ok ? client.initOffsite({ ...request, recipients: [...made.value.recipients, ...recipient] }) : made;
+  }
+  if (!json) environment.err.write('Testing the bucket…\n');
+  const changesKey = !isNew && (keyFile !== null || recipient.length > 0);
+  return show(context, ask(), (value) => renderInit(value, { keyFile, changesKey }, style));
+}
+
+export async function offsiteList(environment: Environment, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, opened.value.client.offsite(), (value) => renderOffsite(value, opened.value.style));
+}
+
+export async function offsiteBackup(
+  environment: Environment,
+  options: CommonOptions & { readonly reason?: string },
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json, style } = opened.value;
+  if (!json && environment.err.terminal) environment.err.write('Backing up and uploading…\n');
+  return show(opened.value, client.backUpOffsite(reasonIn(options)), (value) => renderUploaded(value, style));
+}
+
+/** `idunn offsite fetch BACKUP --key FILE`: with or without a daemon. */
+export async function offsiteFetch(
+  environment: Environment,
+  name: string,
+  options: CommonOptions & { readonly key: string; readonly to?: string },
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { located, json, style } = opened.value;
+  const read = await readKeyFile(resolve(environment.directory, options.key));
+  if (!read.ok) return refuse(environment, json, read.refusal);
+  const ask = { name, keys: read.value.keys, directory: resolve(environment.directory, options.to ?? '.') };
+  return show(opened.value, maintain(located.directory, 'fetch', ask), (value) => renderFetched(value, style));
+}

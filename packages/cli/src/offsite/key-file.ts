@@ -1,0 +1,53 @@
+// The secret age key is made and read where the command runs. The daemon gets only its public half.
+import { readFile, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { type Answer, answered } from '@idunn/client';
+import { decodeText, syncToDisk } from '@idunn/kernel';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { shellLine } from '../shell.ts';
+import { decline } from '../upgrade/decline.ts';
+
+export interface AgeKeys {
+  readonly keys: readonly string[];
+  readonly recipients: readonly string[];
+}
+
+/** Reads a file as `age-keygen` writes it. A refusal never holds a byte of it. */
+export async function readKeyFile(file: string): Promise<Answer<AgeKeys>> {
+  const unusable = (because: string): Answer<never> => decline('offsite-key-unusable', `The key file ${because}.`);
+  // Nor its name, which may be the key itself by mistake.
+  const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => error.code ?? 'unknown');
+  if (typeof bytes === 'string') return unusable(bytes === 'ENOENT' ? 'does not exist' : `cannot be read: ${bytes}`);
+  if (/^(?:age-encryption\.org|-----BEGIN AGE)/.test(bytes.toString('latin1'))) {
+    return unusable('is itself encrypted; open it with age --decrypt first');
+  }
+  const decoded = decodeText(bytes);
+  const keys = ('text' in decoded ? decoded.text : '').match(/AGE-SECRET-KEY-[A-Z0-9-]+/g);
+  if (keys === null) return unusable('has no line that begins with AGE-SECRET-KEY-');
+  try {
+    return answered({ keys, recipients: await Promise.all(keys.map((key) => identityToRecipient(key))) });
+  } catch {
+    return unusable('holds a key that is cut off or mistyped');
+  }
+}
+
+/** Writes a new key durably, with the command that needs it. A file that exists is read instead. */
+export async function makeKeyFile(file: string, bucket: string): Promise<Answer<AgeKeys>> {
+  if (file.includes('AGE-SECRET-KEY-')) return decline('offsite-key-unusable', '--key takes a file, not the key.');
+  const key = await generateX25519Identity();
+  const lines = [
+    '# Opens the off-site backups of Idunn. On a new machine:',
+    `#   ${shellLine(['idunn', 'offsite', 'restore', bucket, '--key', 'THIS-FILE'])}`,
+    `# public key: ${await identityToRecipient(key)}`,
+    key,
+  ];
+  try {
+    await writeFile(file, `${lines.join('\n')}\n`, { flag: 'wx', mode: 0o600, flush: true });
+    await syncToDisk(dirname(file));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const remedy = 'Name a file in a directory that you can write with --key.';
+    if (code !== 'EEXIST') return decline('files-unusable', `${file} cannot be written: ${code}.`, { remedy });
+  }
+  return readKeyFile(file);
+}

@@ -1,0 +1,91 @@
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+import { instant } from './common.ts';
+import { bucketCredentials } from './region.ts';
+
+export const offsiteInitRequest = z.strictObject({
+  bucket: z.string().max(2_048),
+  /** What is left out stays as `[offsite]` has it. */
+  credentials: z.exactOptional(bucketCredentials),
+  caFile: z.exactOptional(z.string().max(4_096).nullable()),
+  recipients: z.exactOptional(z.array(z.string().max(4_096)).min(1).max(16)),
+});
+
+export const offsiteBackupRequest = z.strictObject({ ...reasonShape });
+
+const storedBackup = z.object({
+  /** The object's key, below the prefix of the bucket's URL. */
+  object: z.string(),
+  /** The file's name once it is decrypted. */
+  name: z.string(),
+  /** A target, or `ID.fleet` for the fleet's own backup. */
+  subject: z.string(),
+  /** The folder of the fleet and that of the machine which uploaded it. */
+  source: z.string(),
+  takenAt: instant,
+  bytes: z.int(),
+});
+
+export const offsite = z.object({
+  schema: z.literal('idunn.offsite/v1'),
+  bucket: z.string(),
+  recipients: z.array(z.string()),
+  /** This machine's folder. */
+  source: z.string(),
+  schedule: z.object({ cron: z.string(), timeZone: z.string(), keepDays: z.int(), nextAt: instant.nullable() }),
+  /** Newest first, also those of the fleet's earlier machines. */
+  backups: z.array(storedBackup),
+  /** Files of this machine that are still to be uploaded. */
+  waiting: z.array(z.string()),
+  /** What a new machine would need beside the bucket, in sentences. */
+  lacks: z.array(z.string()),
+});
+
+export const offsiteFetched = z.object({
+  schema: z.literal('idunn.offsite-fetched/v1'),
+  backup: storedBackup,
+  file: z.string(),
+});
+
+export const offsiteRestore = z.object({
+  schema: z.literal('idunn.offsite-restore/v1'),
+  source: z.string(),
+  targets: z.array(
+    z.object({
+      target: z.string(),
+      outcome: z.enum(['serving', 'not-started', 'failed']),
+      /** When the data that came from the bucket was backed up. */
+      dataAsOf: instant.nullable(),
+      note: z.string().nullable(),
+    }),
+  ),
+});
+
+export type OffsiteInitRequest = z.infer<typeof offsiteInitRequest>;
+export type OffsiteBackupRequest = z.infer<typeof offsiteBackupRequest>;
+export type StoredBackup = z.infer<typeof storedBackup>;
+export type Offsite = z.infer<typeof offsite>;
+export type OffsiteFetched = z.infer<typeof offsiteFetched>;
+export type OffsiteRestore = z.infer<typeof offsiteRestore>;
+
+/** A bucket as a command names it, for a machine that has no fleet yet. */
+export interface NamedBucket {
+  readonly url: string;
+  readonly credentials: 'instance-role' | { readonly text: string };
+  readonly caFile?: string;
+}
+
+/** What is to be done for one target on a new machine. */
+export interface TargetRecovery {
+  readonly target: string;
+  /** Whether it ran when the fleet was backed up. */
+  readonly wasUp: boolean;
+  /** The commit that served; `null` where the binding alone decides. */
+  readonly commit: string | null;
+  /** The other machine that its binding names. */
+  readonly machine: string | null;
+  readonly isInRegion: boolean;
+  readonly state: { readonly root: string; readonly backup: StoredBackup | null } | null;
+  /** Its origin, if that is a repository on this machine, and the Git bundle with its commits. */
+  readonly repository: { readonly path: string; readonly ref: string; readonly bundle: string } | null;
+}

@@ -1,0 +1,91 @@
+// What needs the S3 client and age. A fleet without `[offsite]` never loads it.
+import { join } from 'node:path';
+import type { Offsite, OffsiteInitRequest } from '@idunn/client';
+import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/drivers/s3';
+import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
+import { nextTime, type OffsiteSettings } from '@idunn/release';
+import type { Ground } from '../ground.ts';
+import { changeFleetFile } from '../region/fleet-file.ts';
+import { withSection } from '../region/section.ts';
+import { bucketSettings, metadataOf } from '../region/site.ts';
+import { encrypterFor } from './age.ts';
+import { OffsiteBucket } from './bucket.ts';
+import { ownFolders } from './folders.ts';
+import { toUpload } from './layout.ts';
+import type { LocalBackups } from './local.ts';
+import { type UploadRound, uploadRound } from './round.ts';
+import { lacksOf, NOT_CONFIGURED } from './settings.ts';
+
+export async function upload(
+  ground: Ground,
+  settings: OffsiteSettings,
+  round: Pick<UploadRound, 'local' | 'saw' | 'signal'>,
+): Promise<Outcome<unknown>> {
+  const folders = await ownFolders(ground.directories.state, ground.fleet.last.fleet.id);
+  const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders });
+  return OffsiteBucket.use(bucketSettings(ground, settings), work, round.signal);
+}
+
+export async function list(ground: Ground, local: LocalBackups): Promise<Outcome<Offsite>> {
+  const { fleet } = ground.fleet.last;
+  if (fleet.offsite === undefined) return NOT_CONFIGURED;
+  const { bucket, recipients, schedule, keepDays } = fleet.offsite;
+  const folders = await ownFolders(ground.directories.state, fleet.id);
+  const stored = await OffsiteBucket.use(bucketSettings(ground, fleet.offsite), (one) => one.list(folders.fleet));
+  if (!stored.ok) return stored;
+  const nextMs = nextTime(schedule, ground.machine.clock.wallMs());
+  return ok({
+    schema: 'idunn.offsite/v1',
+    bucket,
+    recipients: [...recipients],
+    source: folders.source,
+    schedule: { ...schedule, keepDays, nextAt: nextMs === null ? null : new Date(nextMs).toISOString() },
+    backups: [...stored.value],
+    waiting: toUpload((await local.list()).backups, stored.value, folders.source, keepDays).map(({ file }) => file),
+    lacks: lacksOf(fleet),
+  });
+}
+
+/** Tests the bucket, and only then keeps its key and writes `[offsite]`. */
+export async function init(ground: Ground, request: OffsiteInitRequest): Promise<Outcome<unknown>> {
+  const present = (await ground.fleet.read()).fleet.offsite;
+  const typed = request.bucket.trim().replace(/\/$/, '');
+  const location = parseBucketUrl(typed);
+  if (!location.ok) return location;
+  // The same bucket keeps its `bucket_region`.
+  const url = present?.bucket.split('?')[0] === typed ? present.bucket : typed;
+  const given = request.credentials ?? present?.credentials;
+  if (given === undefined) {
+    const remedy = 'Run it on a terminal, or add --credentials-file FILE or --instance-role.';
+    return refused(refusal('bucket-credentials-unusable', 'No key of the bucket was given.', { remedy }));
+  }
+  const read = typeof given === 'object' && 'text' in given ? parseCredentials(given.text, 'The input') : ok(given);
+  if (!read.ok) return read;
+  const credentials = read.value;
+  const recipients = request.recipients?.map((one) => one.trim()) ?? present?.recipients ?? [];
+  const usable = encrypterFor(recipients);
+  if (!usable.ok) return usable;
+  const caFile = request.caFile === undefined ? (present?.caFile ?? null) : request.caFile;
+  const access = { url, credentials, ...(caFile === null ? {} : { caFile }), ...metadataOf(ground) };
+  const tested = await OffsiteBucket.use(access, (bucket) => bucket.test());
+  if (!tested.ok) return tested;
+  if (recipients.length === 0) return refused(refusal('offsite-key-needed', 'No public age key was given.'));
+
+  const own = join(ground.directories.state, 'keys', 'offsite-bucket');
+  const file = credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : own;
+  const values = {
+    bucket: url,
+    bucket_region: null,
+    credentials_file: file,
+    credentials: file === null ? 'instance-role' : null,
+    ca_file: caFile,
+    ...(request.recipients === undefined ? {} : { recipients }),
+  };
+  const change = await changeFleetFile(ground.fleet.directory, (text) => withSection(text, values, 'offsite'));
+  if (!change.ok) return change;
+  if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
+    const kept = await replaceFile(own, credentialsText(credentials));
+    if (kept.kind !== 'durable') return refused(refusal('files-unusable', `${own}: ${kept.because}`));
+  }
+  return change.value.write();
+}

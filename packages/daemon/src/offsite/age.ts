@@ -1,0 +1,42 @@
+import { createReadStream } from 'node:fs';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { Decrypter, Encrypter } from 'age-encryption';
+
+export function encrypterFor(recipients: readonly string[]): Outcome<Encrypter> {
+  const encrypter = new Encrypter();
+  for (const recipient of recipients) {
+    try {
+      encrypter.addRecipient(recipient);
+    } catch {
+      // It is not repeated unless it looks public: it may be the secret key by mistake.
+      const named = recipient.startsWith('age1') ? `${recipient} is mistyped or` : 'A recipient is';
+      return refused(refusal('offsite-key-unusable', `${named} no public age key.`));
+    }
+  }
+  return ok(encrypter);
+}
+
+/** A file in the age format, as a stream, and the size of that for a file of so many bytes. */
+export const encrypted = (
+  encrypter: Encrypter,
+  file: string,
+): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number }> =>
+  encrypter.encrypt(ReadableStream.from(chunksOf(file)));
+
+/** Opens the file only once it is read, so that a failure to open it is one of the reading. */
+async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(file);
+}
+
+/** Throws if no key fits. The stream throws where the content was changed or cut. */
+export function decrypted(
+  keys: readonly string[],
+  content: AsyncIterable<Uint8Array>,
+): Promise<AsyncIterable<Uint8Array>> {
+  const decrypter = new Decrypter();
+  for (const key of keys) decrypter.addIdentity(key);
+  return decrypter.decrypt(ReadableStream.from(content));
+}
+
+/** The library has no codes for its errors. */
+export const isWrongKey = (error: unknown): boolean => String(error).includes('no identity matched');

@@ -1,0 +1,117 @@
+// Backups in an S3 bucket. No write is conditional, so every store will do.
+import { randomUUID } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import type { StoredBackup } from '@idunn/client';
+import { type BucketSettings, createBucket, type S3Bucket } from '@idunn/drivers/s3';
+import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
+import { newestFirst, storedAs } from './layout.ts';
+
+/** Of one page of a listing. Nothing here is in a hurry. */
+const DEADLINE_MS = 30_000;
+
+export class OffsiteBucket {
+  readonly #bucket: S3Bucket;
+
+  private constructor(bucket: S3Bucket) {
+    this.#bucket = bucket;
+  }
+
+  /** Connects for the time of `work`. An abort closes the connections. */
+  static async use<T>(
+    settings: BucketSettings,
+    work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
+    signal?: AbortSignal,
+  ): Promise<Outcome<T>> {
+    const made = await createBucket(settings, { deadlineMs: DEADLINE_MS });
+    if (!made.ok) return made;
+    const close = (): void => made.value.close();
+    signal?.addEventListener('abort', close);
+    try {
+      signal?.throwIfAborted();
+      return await work(new OffsiteBucket(made.value));
+    } finally {
+      signal?.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  /** Writes, lists, reads and deletes one small object. */
+  async test(): Promise<Outcome<unknown>> {
+    const key = `idunn-test-${randomUUID()}`;
+    const written = await this.#bucket.upload(key, Readable.from([Buffer.from(key)]));
+    if (!written.ok) return written;
+    const listed = await this.#bucket.objects(key);
+    const read = known(await this.#bucket.download(key), key);
+    const content = read.ok ? await text(read.value) : null;
+    const removed = await this.#bucket.remove([key]);
+    if (!listed.ok) return listed;
+    if (!read.ok) return read;
+    return content === key && listed.value.length === 1 ? removed : failed('The store does not show what was written.');
+  }
+
+  /** The backups in one fleet's folder, or in all, newest first. */
+  async list(fleet?: string): Promise<Outcome<readonly StoredBackup[]>> {
+    const listed = await this.#bucket.objects(fleet === undefined ? '' : `${fleet}/`);
+    return listed.ok ? ok(newestFirst(listed.value.flatMap(({ key, bytes }) => storedAs(key, bytes) ?? []))) : listed;
+  }
+
+  /** Encrypts as it uploads. The object exists only once it is whole; it counts once the store shows its size. */
+  async upload(
+    { file, bytes }: { readonly file: string; readonly bytes: number },
+    object: string,
+    recipients: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Outcome<unknown>> {
+    const encrypter = encrypterFor(recipients);
+    if (!encrypter.ok) return encrypter;
+    const content = await encrypted(encrypter.value, file);
+    const stored = await this.#bucket.upload(object, content, signal);
+    const listed = stored.ok ? await this.#bucket.objects(object) : stored;
+    if (!listed.ok) return listed;
+    const [found, wanted] = [listed.value.find(({ key }) => key === object)?.bytes ?? 0, content.size(bytes)];
+    if (found === wanted) return listed;
+    // Left there, it would pass for the backup.
+    await this.#bucket.remove([object]);
+    return failed(`The store shows ${found} of the ${wanted} bytes of ${object}.`);
+  }
+
+  /** The file gets its name once all of it was decrypted. */
+  async download({ object }: StoredBackup, keys: readonly string[], file: string): Promise<Outcome<unknown>> {
+    const content = known(await this.#bucket.download(object), object);
+    if (!content.ok) return content;
+    const draft = join(dirname(file), `.${basename(file)}.partial`);
+    try {
+      await rm(draft, { force: true });
+      const plain = await decrypted(keys, content.value);
+      await pipeline(plain, createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true }));
+      return ok(await rename(draft, file));
+    } catch (error) {
+      await rm(draft, { force: true });
+      if (isWrongKey(error)) return refused(refusal('offsite-key-unusable', `The key does not open ${object}.`));
+      if ((error as NodeJS.ErrnoException).code === 'ENOSPC') {
+        return refused(refusal('backup-no-space', `The disk of ${dirname(file)} has no room for ${object}.`));
+      }
+      const remedy = 'Run the command again. If the object is damaged, take an older backup: idunn offsite list.';
+      return refused(refusal('offsite-failed', `${object} could not be fetched: ${String(error)}.`, { remedy }));
+    }
+  }
+
+  remove(backups: readonly StoredBackup[]): Promise<Outcome<unknown>> {
+    return this.#bucket.remove(backups.map(({ object }) => object));
+  }
+}
+
+const failed = (reason: string): Outcome<never> => refused(refusal('offsite-failed', reason));
+
+function known<T>(evidence: Evidence<T>, object: string): Outcome<T> {
+  if (evidence.kind === 'seen') return ok(evidence.value);
+  return evidence.kind === 'absent'
+    ? refused(refusal('offsite-backup-missing', `The bucket has no ${object}.`))
+    : refused(refusal('bucket-unreachable', evidence.because));
+}

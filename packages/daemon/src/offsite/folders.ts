@@ -1,0 +1,42 @@
+import { randomBytes } from 'node:crypto';
+import { link, readFile, rm, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { syncToDisk } from '@idunn/kernel';
+
+export interface Folders {
+  /** Fleets of the same id may share a bucket, so this has a random part. It comes back with the fleet's backup. */
+  readonly fleet: string;
+  /** `FLEET/MACHINE`. No backup holds it, so a new machine cannot overwrite or delete what the lost one left. */
+  readonly source: string;
+}
+
+/** This machine's folders in the bucket. They are chosen at the first call. */
+export async function ownFolders(state: string, id: string): Promise<Folders> {
+  const host = hostname().split('.')[0] ?? '';
+  const fleet = await folderIn(join(state, 'offsite-fleet'), id);
+  // A fleet's backup leaves out names that begin with a dot.
+  const machine = await folderIn(join(state, '.offsite-machine'), host.replaceAll(/[^\w-]/g, '') || 'machine');
+  return { fleet, source: `${fleet}/${machine}` };
+}
+
+async function folderIn(file: string, stem: string): Promise<string> {
+  const kept = await readFile(file, 'utf8').catch(ignoring('ENOENT'));
+  if (kept !== null && /^[\w-]+$/.test(kept.trim())) return kept.trim();
+  if (kept !== null) throw new Error(`${file} names no folder; delete it to begin a new one`);
+  const name = `${stem}-${randomBytes(4).toString('hex')}`;
+  const draft = join(dirname(file), `.${name}`);
+  await writeFile(draft, `${name}\n`, { mode: 0o600, flush: true });
+  // Of two callers at once, the first decides.
+  await link(draft, file).catch(ignoring('EEXIST'));
+  await rm(draft);
+  await syncToDisk(dirname(file));
+  return folderIn(file, stem);
+}
+
+const ignoring =
+  (code: string) =>
+  (error: NodeJS.ErrnoException): null => {
+    if (error.code === code) return null;
+    throw error;
+  };

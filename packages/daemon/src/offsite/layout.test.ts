@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { StoredBackup } from '@idunn/client';
+import { fileNameOf } from '@idunn/drivers';
+import * as fc from 'fast-check';
+import { chooseSource, KEEP_LAST, objectOf, storedAs, toDelete, toUpload } from './layout.ts';
+
+const HOUR_MS = 3_600_000;
+const [OLD, NEW, OTHER] = ['main-0000000a/web-00000001', 'main-0000000a/web-00000002', 'main-0000000b/db-00000003'];
+
+const at = (source: string, target: string, hour: number): StoredBackup =>
+  storedAs(
+    objectOf(source, fileNameOf({ target, kind: 'scheduled', takenAt: new Date(hour * HOUR_MS).toISOString() })),
+    1,
+  ) ?? assert.fail();
+const hoursOf = (backups: readonly StoredBackup[]) => backups.map(({ takenAt }) => Date.parse(takenAt) / HOUR_MS);
+
+test('an object that is no backup is not taken for one', () => {
+  const { object } = at(OLD, 'shop', 1);
+  for (const other of [`copy/${object}`, `${object}.old`, `${OLD}/notes.txt`]) assert.equal(storedAs(other, 1), null);
+});
+
+test('the newest few stay, and the last of each kept day', () => {
+  const stored = Array.from({ length: 96 }, (_, hour) => at(OLD, 'shop', hour));
+  const old = toDelete(stored, OLD, 3);
+  assert.deepEqual(hoursOf(stored.filter((one) => !old.includes(one))), [47, 71, 89, 90, 91, 92, 93, 94, 95]);
+});
+
+test('a machine deletes only its own, never the newest of a subject, and uploads nothing twice', () => {
+  const backups = (source: fc.Arbitrary<string>) =>
+    fc.array(
+      fc.tuple(source, fc.constantFrom('shop', 'main.fleet'), fc.nat(300)).map((one) => at(...one)),
+      { maxLength: 80, size: 'max' },
+    );
+  fc.assert(
+    fc.property(
+      backups(fc.constantFrom(OLD, NEW)),
+      backups(fc.constant(NEW)),
+      fc.integer({ min: 1, max: 5 }),
+      (before, local, days) => {
+        const stored = [...before, ...toUpload(local, before, NEW, days)];
+        const old = toDelete(stored, NEW, days);
+        const after = stored.filter((one) => !old.includes(one));
+        for (const { source, subject, takenAt } of old) {
+          assert.equal(source, NEW);
+          const newer = after.filter((one) => one.source === NEW && one.subject === subject && one.takenAt > takenAt);
+          assert.ok(newer.length >= KEEP_LAST);
+        }
+        assert.deepEqual([toUpload(local, after, NEW, days), toDelete(after, NEW, days)], [[], []]);
+      },
+    ),
+  );
+});
+
+test('a restore takes the newest machine, and what only the one before it has', () => {
+  const lost = [at(OLD, 'shop', 1), at(OLD, 'wiki', 1), at(OLD, 'main.fleet', 2)];
+  const chosen = chooseSource([...lost, at(NEW, 'shop', 5), at(NEW, 'main.fleet', 6)], null);
+  assert.ok(chosen.ok);
+  const from = (subject: string) => chosen.value.backups.find((one) => one.subject === subject)?.source;
+  assert.deepEqual([chosen.value.fleet.source, from('shop'), from('wiki')], [NEW, NEW, OLD]);
+});
+
+test('a restore does not guess between two fleets, or between a machine and its drill', () => {
+  const real = [at(OLD, 'main.fleet', 1), at(OLD, 'shop', 7)];
+  for (const rival of [NEW, OTHER]) {
+    const stored = [...real, at(rival, 'main.fleet', 4), at(rival, 'shop', 8)];
+    const guessed = chooseSource(stored, null);
+    assert.ok(!guessed.ok && guessed.refusal.code === 'offsite-ambiguous');
+    assert.ok(guessed.refusal.remedy.includes(`--source ${OLD}`));
+    const named = chooseSource(stored, OLD);
+    assert.deepEqual(named.ok && hoursOf(named.value.backups), [7, 1]);
+  }
+});

@@ -1,0 +1,112 @@
+// Where backups lie in the bucket, which of them stay, and which a new machine takes. The names are the only record.
+import type { StoredBackup } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+
+/** The newest so many backups of a subject stay, whatever their days. */
+export const KEEP_LAST = 7;
+
+const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)\.age$/;
+
+export const objectOf = (source: string, name: string): string => `${source}/${name}.age`;
+
+/** `null` for an object that is no backup. Idunn leaves those alone. */
+export function storedAs(object: string, bytes: number): StoredBackup | null {
+  const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
+  if (source === undefined || name === undefined || subject === undefined) return null;
+  return { object, name, subject, source, takenAt: time.join(':'), bytes };
+}
+
+/** No target has a dot in its name. */
+export const fleetSubject = (id: string): string => `${id}.fleet`;
+export const isOfFleet = ({ subject }: Pick<StoredBackup, 'subject'>): boolean => subject.endsWith('.fleet');
+
+type Dated = Pick<StoredBackup, 'name' | 'subject' | 'takenAt'>;
+
+export const newestFirst = <T extends Dated>(backups: readonly T[]): T[] =>
+  backups.toSorted((a, b) => Date.parse(b.takenAt) - Date.parse(a.takenAt));
+
+/**
+ * The names that stay: of each subject the newest few, and the last of each of the newest `keepDays` days that have
+ * one. No clock is read, so nothing goes while no backups come, and a wrong clock deletes nothing more.
+ */
+export function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
+  const names = new Set<string>();
+  const distinct = new Map(backups.map((one) => [one.name, one]));
+  for (const all of Map.groupBy(newestFirst([...distinct.values()]), ({ subject }) => subject).values()) {
+    const days = [...Map.groupBy(all, ({ takenAt }) => takenAt.slice(0, 'YYYY-MM-DD'.length)).values()];
+    const daily = days.slice(0, keepDays).flatMap((day) => day.slice(0, 1));
+    for (const { name } of [...all.slice(0, KEEP_LAST), ...daily]) names.add(name);
+  }
+  return names;
+}
+
+/** What the bucket lacks and would keep. The fleet's come first: no target's data is of use without its secrets. */
+export function toUpload<T extends Dated>(
+  local: readonly T[],
+  stored: readonly StoredBackup[],
+  source: string,
+  keepDays: number,
+): T[] {
+  const kept = retained([...local, ...stored.filter((one) => one.source === source)], keepDays);
+  const there = new Set(stored.map(({ name }) => name));
+  return newestFirst(local)
+    .filter(({ name }) => kept.has(name) && !there.has(name))
+    .toSorted((a, b) => Number(isOfFleet(b)) - Number(isOfFleet(a)));
+}
+
+/** A machine deletes only in its own folder, and only by what is there. */
+export function toDelete(stored: readonly StoredBackup[], source: string, keepDays: number): StoredBackup[] {
+  const own = stored.filter((one) => one.source === source);
+  const kept = retained(own, keepDays);
+  return own.filter(({ name }) => !kept.has(name));
+}
+
+interface Span {
+  readonly source: string;
+  readonly fleet: string;
+  readonly first: string;
+  readonly last: string;
+}
+
+/** When each machine made backups; the one with the newest comes first. */
+const spansOf = (stored: readonly StoredBackup[]): readonly Span[] =>
+  [...Map.groupBy(newestFirst(stored), ({ source }) => source)].map(([source, all]) => ({
+    source,
+    fleet: source.slice(0, source.indexOf('/')),
+    first: all.at(-1)?.takenAt ?? '',
+    last: all[0]?.takenAt ?? '',
+  }));
+
+const precedes = (one: Span, other: Span): boolean => one.fleet === other.fleet && one.last < other.first;
+
+/** The backups of a machine and of those that it replaced, newest first. `stored` is of one fleet. */
+export function backupsFor(stored: readonly StoredBackup[], source: string): StoredBackup[] {
+  const spans = spansOf(stored);
+  const own = spans.find((one) => one.source === source);
+  const line = spans.filter((one) => own === undefined || one === own || precedes(one, own));
+  return newestFirst(stored).filter((backup) => line.some((one) => one.source === backup.source));
+}
+
+/** The machine to restore. Where two ran at the same time, as in a drill, the newer need not be the right one. */
+export function chooseSource(
+  stored: readonly StoredBackup[],
+  wanted: string | null,
+): Outcome<{ readonly source: string; readonly fleet: StoredBackup; readonly backups: readonly StoredBackup[] }> {
+  const spans = spansOf(stored);
+  const [latest, ...others] = spans.filter(({ source, fleet }) => [null, source, fleet].includes(wanted));
+  const choices = spans.map(({ source, last }) => `--source ${source} (last backup ${last})`).join(', or ');
+  const choose = spans.length === 0 ? {} : { remedy: `Choose with ${choices}.` };
+  if (latest === undefined) {
+    const reason = `The bucket holds no backups${wanted === null ? '' : ` of ${wanted}`} at this URL.`;
+    return refused(refusal('offsite-backup-missing', reason, choose));
+  }
+  if (!others.every((one) => precedes(one, latest))) {
+    const reason = 'The bucket holds backups of several fleets, or of machines that ran at the same time.';
+    return refused(refusal('offsite-ambiguous', reason, choose));
+  }
+  const backups = backupsFor(stored, latest.source);
+  const fleet = backups.find(isOfFleet);
+  if (fleet !== undefined) return ok({ source: latest.source, fleet, backups });
+  const remedy = 'Download a target’s backup with any S3 client, open it with age, and use idunn restore --from.';
+  return refused(refusal('offsite-backup-missing', `${latest.source} holds no backup of the fleet.`, { remedy }));
+}

@@ -1,0 +1,112 @@
+// The backups on this machine that belong in the bucket.
+import { mkdir, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { WHOLE_FLEET } from '@idunn/authority';
+import { type BackupFile, fileNameOf, type GitSource } from '@idunn/drivers';
+import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type BackupKeeper, IDUNN } from '../backups/keeper.ts';
+import type { Ground } from '../ground.ts';
+import { backUpFleet } from '../maintenance/backup.ts';
+import { namesIn } from '../maintenance/site.ts';
+import { builtLast } from '../verify/dossier.ts';
+import { fleetSubject } from './layout.ts';
+import { bundleOf, isCovered, localOrigin, sourcesIn } from './settings.ts';
+
+export interface LocalBackup {
+  readonly file: string;
+  readonly bytes: number;
+  readonly name: string;
+  readonly subject: string;
+  readonly takenAt: string;
+}
+
+export const localBackup = ({ file, bytes, manifest: { target, fleet, takenAt } }: BackupFile): LocalBackup => ({
+  file,
+  bytes,
+  name: basename(file),
+  subject: target === WHOLE_FLEET ? fleetSubject(fleet) : target,
+  takenAt,
+});
+
+export class LocalBackups {
+  readonly #ground: Ground;
+  readonly #keeper: BackupKeeper;
+  readonly #source: Pick<GitSource, 'bundle'>;
+
+  constructor(ground: Ground, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>) {
+    this.#ground = ground;
+    this.#keeper = keeper;
+    this.#source = source;
+  }
+
+  /** Scheduled and manual backups. A directory that cannot be read keeps no other from being uploaded. */
+  async list(): Promise<{ readonly backups: readonly LocalBackup[]; readonly faults: readonly Refusal[] }> {
+    const { fleet, targets } = this.#ground.fleet.last;
+    const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
+    for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
+      const directory = targets.includes(subject) ? this.#keeper.settingsOf(subject).directory : this.#directory;
+      const listed = await this.#keeper.list(subject, { directory });
+      if (!listed.ok) faults.push(listed.refusal);
+      const isOurs = ({ file, manifest }: BackupFile): boolean =>
+        manifest.fleet === fleet.id &&
+        ['scheduled', 'manual'].includes(manifest.kind) &&
+        basename(file) === fileNameOf({ ...manifest, target: subject });
+      if (listed.ok) backups.push(...listed.value.backups.filter(isOurs).map(localBackup));
+    }
+    return { backups, faults };
+  }
+
+  /** A machine on which nothing has served has nothing to say, and must not pass for the fleet's newest. */
+  async hasServed(): Promise<boolean> {
+    for (const target of this.#ground.fleet.last.targets) {
+      if ((await builtLast(this.#ground.store, target)) !== null) return true;
+    }
+    return false;
+  }
+
+  /** Takes the fleet's own backup. It is taken even if the commits of one origin cannot be had; that is answered. */
+  async takeFleet(signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { fleet, machine } = this.#ground;
+    const bundled = await this.#bundleOrigins(signal);
+    const site = { ...machine, directory: fleet.directory, signal };
+    const taken = await backUpFleet(site, { to: null, reason: null }, 'scheduled');
+    if (!taken.ok) return taken;
+    const { file, bytes, digest } = taken.value;
+    await this.#keeper.record(IDUNN, 'backup.taken', WHOLE_FLEET, { file, bytes, digest });
+    return bundled;
+  }
+
+  /** Deletes scheduled backups of the fleet. */
+  async remove(backups: readonly LocalBackup[]): Promise<void> {
+    for (const { file } of backups.filter(({ name }) => name.endsWith('_scheduled.tar.gz'))) {
+      await rm(file, { force: true });
+      await this.#keeper.record(IDUNN, 'backup.deleted', WHOLE_FLEET, { file });
+    }
+  }
+
+  get #directory(): string {
+    return join(this.#ground.directories.state, 'backups');
+  }
+
+  async #bundleOrigins(signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { directories, store } = this.#ground;
+    const { fleet, targets } = this.#ground.fleet.last;
+    const sources = sourcesIn(directories.state);
+    await mkdir(sources, { recursive: true, mode: 0o700 });
+    const wanted = new Set<string>();
+    let outcome: Outcome<unknown> = ok(null);
+    for (const target of targets) {
+      const binding = fleet.bindings.get(target)?.binding;
+      if (binding !== undefined && localOrigin(binding) === null) continue;
+      const file = bundleOf(directories.state, target);
+      wanted.add(basename(file));
+      const served = await builtLast(store, target);
+      // Only what was fetched from the origin is in its cache. Pushed commits are in the backup anyway.
+      if (served?.plan.source.origin.startsWith('/') !== true) continue;
+      const bundled = await this.#source.bundle(target, file, signal);
+      if (!bundled.ok) outcome = bundled;
+    }
+    for (const name of await namesIn(sources)) if (!wanted.has(name)) await rm(join(sources, name));
+    return outcome;
+  }
+}

@@ -1,0 +1,61 @@
+import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { OffsiteParts } from '../api/parts.ts';
+import type { BackupKeeper } from '../backups/keeper.ts';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { ownFolders } from './folders.ts';
+import { LocalBackups } from './local.ts';
+import { isCovered, NOT_CONFIGURED } from './settings.ts';
+import { OffsiteUploader } from './uploader.ts';
+
+const actions = () => import('./actions.ts');
+
+/** `look` has the scheduler take up changed settings; the uploader follows it. */
+export function composeOffsite(
+  ground: Ground,
+  { keeper, source, look }: { keeper: BackupKeeper; source: Drivers['source']; look: () => void },
+  engine: Pick<EngineApi, 'reportBackups'>,
+): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
+  const { fleet, machine, directories } = ground;
+  const local = new LocalBackups(ground, keeper, source);
+  const uploader = new OffsiteUploader({
+    settings: () => fleet.last.fleet.offsite,
+    local,
+    prepare: () => ownFolders(directories.state, fleet.last.fleet.id),
+    upload: async (settings, round) => (await actions()).upload(ground, settings, round),
+    report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
+    clock: machine.clock,
+    timers: machine.timers,
+    log: (text) => ground.log.warn({ part: 'offsite' }, text),
+  });
+  const list: OffsiteParts['list'] = async () => {
+    if ((await fleet.read()).fleet.offsite === undefined) return NOT_CONFIGURED;
+    look();
+    return (await actions()).list(ground, local);
+  };
+  const parts: OffsiteParts = {
+    list,
+    async init(request) {
+      const written = await (await actions()).init(ground, request);
+      if (!written.ok) return written;
+      // A new key of the bucket changes no setting, and may be what the uploads wait for.
+      uploader.taken();
+      return list();
+    },
+    async backUp(by, signal) {
+      const now = await fleet.read();
+      if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
+      let taken: Outcome<unknown> = ok(null);
+      for (const target of now.targets.filter((one) => isCovered(now.fleet, one))) {
+        if (((await keeper.servedPlan(target))?.state ?? null) === null) continue;
+        const one = await keeper.take({ target, kind: 'manual', by }, signal);
+        if (!one.ok && one.refusal.code !== 'nothing-to-back-up') taken = one;
+      }
+      const uploaded = await uploader.run(true);
+      if (!taken.ok) return taken;
+      return uploaded.ok ? list() : uploaded;
+    },
+  };
+  return { parts, uploader };
+}

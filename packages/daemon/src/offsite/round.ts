@@ -1,0 +1,48 @@
+// One round of uploads. It keeps no record: it compares the files with the bucket, so a crash only delays it.
+import type { StoredBackup } from '@idunn/client';
+import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
+import type { OffsiteSettings } from '@idunn/release';
+import type { OffsiteBucket } from './bucket.ts';
+import type { Folders } from './folders.ts';
+import { objectOf, toDelete, toUpload } from './layout.ts';
+import type { LocalBackup } from './local.ts';
+
+export interface UploadRound {
+  readonly bucket: Pick<OffsiteBucket, 'list' | 'upload' | 'remove'>;
+  readonly settings: Pick<OffsiteSettings, 'recipients' | 'keepDays'>;
+  readonly folders: Folders;
+  readonly local: readonly LocalBackup[];
+  /** Is told each listing of the bucket. */
+  readonly saw: (stored: readonly StoredBackup[]) => void;
+  readonly signal: AbortSignal;
+}
+
+export async function uploadRound({
+  bucket,
+  settings,
+  folders,
+  local,
+  saw,
+  signal,
+}: UploadRound): Promise<Outcome<unknown>> {
+  const { recipients, keepDays } = settings;
+  const before = await bucket.list(folders.fleet);
+  if (!before.ok) return before;
+  saw(before.value);
+  const waiting = toUpload(local, before.value, folders.source, keepDays);
+  let fault: Refusal | null = null;
+  for (const backup of waiting) {
+    const uploaded = await bucket.upload(backup, objectOf(folders.source, backup.name), recipients, signal);
+    if (uploaded.ok) continue;
+    if (signal.aborted) return uploaded;
+    // One file that cannot be uploaded keeps no other back, unless the store has stopped answering.
+    fault ??= { ...uploaded.refusal, reason: `${backup.name} is not uploaded. ${uploaded.refusal.reason}` };
+    if (!(await bucket.list(folders.fleet)).ok) return refused(fault);
+  }
+  const after = waiting.length === 0 ? before : await bucket.list(folders.fleet);
+  if (!after.ok) return after;
+  const old = toDelete(after.value, folders.source, keepDays);
+  saw(after.value.filter((one) => !old.includes(one)));
+  const removed = old.length === 0 ? ok(null) : await bucket.remove(old);
+  return fault === null ? removed : refused(fault);
+}

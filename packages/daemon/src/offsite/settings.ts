@@ -1,0 +1,39 @@
+// What `[offsite]` covers. Nothing here loads the S3 client or age.
+import { join, resolve } from 'node:path';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { Binding, Fleet } from '@idunn/release';
+import { MACHINE } from '../machine.ts';
+import { pathsIn } from '../maintenance/content.ts';
+
+export const NOT_CONFIGURED: Outcome<never> = refused(
+  refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),
+);
+
+/** Whether a target's backups go to the bucket. */
+export function isCovered({ offsite, bindings }: Fleet, target: string): boolean {
+  const binding = bindings.get(target)?.binding;
+  return offsite?.exclude.includes(target) === false && binding?.state !== undefined && binding.node === MACHINE;
+}
+
+/** An origin that is lost with this machine. */
+export function localOrigin({ source: { origin, ref } }: Binding): { path: string; ref: string } | null {
+  return origin.startsWith('/') ? { path: resolve(origin), ref } : null;
+}
+
+/** The commits of local origins lie in the state directory, so the fleet's backup holds them. */
+export const sourcesIn = (state: string): string => join(state, 'sources');
+export const bundleOf = (state: string, target: string): string => join(sourcesIn(state), `${target}.bundle`);
+
+/** What a new machine would need beside the bucket. Programs are left out: they come from packages. */
+export function lacksOf(fleet: Fleet): string[] {
+  return [...fleet.bindings].flatMap(([target, { binding }]) => {
+    const why = binding.node === MACHINE ? 'offsite.exclude names it' : `it runs on ${binding.node}`;
+    const files = pathsIn(binding).filter(
+      ({ field, path }) => !/^source\.origin$|root$|^interpreter/.test(field) && !path.startsWith(`${fleet.root}/`),
+    );
+    return [
+      ...(binding.state === undefined || isCovered(fleet, target) ? [] : [`the data of ${target}: ${why}`]),
+      ...files.map(({ field, path }) => `${path}, which ${target} names as ${field}`),
+    ];
+  });
+}

@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { StoredBackup } from '@idunn/client';
+import { fileNameOf } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import { FakeTime } from '@idunn/kernel/testing';
+import { storedAs } from './layout.ts';
+import type { LocalBackup } from './local.ts';
+import { type UploadRound, uploadRound } from './round.ts';
+import { AFTER_DEPLOYMENT_MS, OffsiteUploader, OVERDUE_MS, RETRY_MS } from './uploader.ts';
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+const SETTINGS = {
+  bucket: 'b',
+  credentials: 'instance-role',
+  recipients: [],
+  schedule: { cron: '0 3 * * *', timeZone: 'UTC' },
+  keepDays: 30,
+  exclude: [],
+} as const;
+const AWAY = refused(refusal('bucket-unreachable', 'The store gave no answer.'));
+
+function bench() {
+  const time = new FakeTime();
+  const world = {
+    local: [] as LocalBackup[],
+    stored: [] as StoredBackup[],
+    store: 'up' as 'up' | 'away' | 'hangs',
+    refuses: '',
+    hasServed: true,
+    causes: [] as string[],
+    isUnsure: false,
+  };
+  const take = (subject: string): void => {
+    time.pass(1);
+    const takenAt = new Date(time.clock.wallMs()).toISOString();
+    const name = fileNameOf({ target: subject, kind: 'scheduled', takenAt });
+    world.local.push({ file: name, name, bytes: 1, subject, takenAt });
+  };
+  const bucket: UploadRound['bucket'] = {
+    list: async () => (world.store === 'away' ? AWAY : ok([...world.stored])),
+    async upload(_file, object) {
+      if (world.store === 'hangs') await new Promise(() => {});
+      const stored = storedAs(object, 1) ?? assert.fail();
+      return stored.subject === world.refuses ? AWAY : ok(world.stored.push(stored));
+    },
+    async remove(old) {
+      world.stored = world.stored.filter((one) => !old.includes(one));
+      return ok(null);
+    },
+  };
+  const start = (): OffsiteUploader => {
+    const uploader = new OffsiteUploader({
+      settings: () => SETTINGS,
+      local: {
+        list: async () => ({ backups: [...world.local], faults: [] }),
+        hasServed: async () => world.hasServed,
+        takeFleet: async () => ok(take('main.fleet')),
+        async remove(old) {
+          world.local = world.local.filter((one) => !old.includes(one));
+        },
+      },
+      prepare: async () => null,
+      upload: (settings, round) => uploadRound({ ...round, bucket, settings, folders: { fleet: 'f', source: 'f/m' } }),
+      report: (causes, unsure) => Object.assign(world, { causes: [...causes.keys()], isUnsure: unsure !== undefined }),
+      clock: time.clock,
+      timers: time,
+      log: () => {},
+    });
+    uploader.look();
+    return uploader;
+  };
+  const pass = async (spanMs: number): Promise<void> => {
+    await turn();
+    for (let passed = 0; passed < spanMs; passed += MINUTE_MS) {
+      time.pass(MINUTE_MS);
+      await turn();
+    }
+  };
+  const subjects = () => world.stored.map(({ subject }) => subject);
+  return { world, take, start, pass, subjects };
+}
+
+test('the fleet is backed up at once, after a target’s backup, after a deployment, and on the schedule', async () => {
+  const { take, start, pass, subjects } = bench();
+  const uploader = start();
+  await pass(MINUTE_MS);
+  take('shop');
+  uploader.taken();
+  await pass(MINUTE_MS);
+  assert.deepEqual(subjects(), ['main.fleet', 'main.fleet', 'shop']);
+  uploader.deployed();
+  await pass(MINUTE_MS);
+  assert.equal(subjects().length, 3);
+  await pass(AFTER_DEPLOYMENT_MS);
+  assert.equal(subjects().length, 4);
+  await pass(DAY_MS);
+  assert.equal(subjects().length, 5);
+});
+
+test('a machine on which nothing has served uploads nothing', async () => {
+  const { world, start, pass } = bench();
+  world.hasServed = false;
+  start();
+  await pass(DAY_MS);
+  assert.deepEqual([world.stored, world.causes, world.isUnsure], [[], [], false]);
+});
+
+test('a bucket that is away and a new daemon delay the uploads, lose none, and the incident closes', async () => {
+  const { world, take, start, pass } = bench();
+  world.store = 'away';
+  take('shop');
+  const first = start();
+  await pass(DAY_MS);
+  assert.deepEqual(world.causes, ['offsite-failed', 'offsite-overdue']);
+  assert.deepEqual([world.local.length, first.awaited(world.local).length], [3, 3]);
+  await first.stop();
+  const second = start();
+  assert.deepEqual([world.isUnsure, second.holds(world.local[0]?.name ?? '')], [true, null]);
+  await pass(MINUTE_MS);
+  world.store = 'up';
+  await pass(RETRY_MS.longest);
+  assert.deepEqual([world.stored.length, world.causes, world.isUnsure], [3, [], false]);
+  assert.deepEqual([world.local.length, second.awaited(world.local)], [2, []]);
+});
+
+test('one backup that cannot be uploaded keeps no other back', async () => {
+  const { world, take, start, pass, subjects } = bench();
+  world.refuses = 'main.fleet';
+  take('shop');
+  start();
+  await pass(MINUTE_MS);
+  assert.deepEqual([subjects(), world.causes], [['shop'], ['offsite-failed']]);
+});
+
+test('I10: an upload that hangs closes no incident, and becomes overdue', async () => {
+  const { world, start, pass } = bench();
+  world.store = 'hangs';
+  start();
+  await pass(OVERDUE_MS + 2 * MINUTE_MS);
+  assert.deepEqual([world.causes, world.isUnsure], [['offsite-overdue'], true]);
+});

@@ -1,0 +1,195 @@
+import type { IncidentCode } from '@idunn/authority';
+import type { StoredBackup } from '@idunn/client';
+import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { nextTime, type OffsiteSettings } from '@idunn/release';
+import { isOfFleet, newestFirst, retained } from './layout.ts';
+import type { LocalBackup, LocalBackups } from './local.ts';
+import type { UploadRound } from './round.ts';
+import { NOT_CONFIGURED } from './settings.ts';
+
+const LOOK_AGAIN_MS = 60_000;
+/** The wait after a failure doubles from the first to the longest. */
+export const RETRY_MS = { first: 10_000, longest: 300_000 };
+export const OVERDUE_MS = 6 * 3_600_000;
+/** A deployment has the fleet backed up, at most this often. */
+export const AFTER_DEPLOYMENT_MS = 900_000;
+const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue']);
+
+export interface UploaderMeans {
+  readonly settings: () => OffsiteSettings | undefined;
+  readonly local: Pick<LocalBackups, 'list' | 'hasServed' | 'takeFleet' | 'remove'>;
+  /** Chooses the folders in the bucket, which the fleet's backup must name. */
+  readonly prepare: () => Promise<unknown>;
+  readonly upload: (
+    settings: OffsiteSettings,
+    round: Pick<UploadRound, 'local' | 'saw' | 'signal'>,
+  ) => Promise<Outcome<unknown>>;
+  readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+/** Decides when the fleet is backed up and when backups are uploaded, and reports what is amiss. */
+export class OffsiteUploader {
+  readonly #means: UploaderMeans;
+  readonly #stop = new AbortController();
+  #cancelTimer: (() => void) | null = null;
+  /** The end of the rounds that are under way or queued. */
+  #working: Promise<unknown> | null = null;
+  #followed: string | undefined;
+  /** When the next round is due, by the wall clock. */
+  #dueMs = 0;
+  #isDeployed = false;
+  /** The last backup of the fleet failed, or lacks something. */
+  #isFleetOwed = false;
+  #behindSinceMs: number | null = null;
+  #failure: { readonly because: string; readonly waitMs: number } | null = null;
+  /** The names in the bucket; `null` until it has answered. */
+  #stored: ReadonlySet<string> | null = null;
+  #hasTried = false;
+
+  constructor(means: UploaderMeans) {
+    this.#means = means;
+  }
+
+  /** Takes up changed settings and begins what is due. It never waits, so an upload that hangs becomes overdue. */
+  look(): void {
+    if (this.#stop.signal.aborted) return;
+    const settings = this.#follow();
+    if (settings === undefined) return this.#means.report(new Map());
+    if (this.#working === null && this.#dueMs <= this.#means.clock.wallMs()) void this.run(false);
+    this.#rest();
+  }
+
+  /** A backup was taken. The next `look` uploads it. */
+  taken(): void {
+    this.#dueMs = 0;
+  }
+
+  deployed(): void {
+    this.#isDeployed = true;
+    this.#dueMs = 0;
+  }
+
+  /** One round, after those under way. `withFleet`: the fleet is backed up even if that is not due. */
+  run(withFleet: boolean): Promise<Outcome<unknown>> {
+    const round = (this.#working ?? Promise.resolve())
+      .then(() => this.#round(withFleet))
+      .finally(() => {
+        if (this.#working === round) this.#working = null;
+        this.#rest();
+      });
+    this.#working = round;
+    return round;
+  }
+
+  /** Whether the bucket held a backup at the last round; `null` while that is unknown. */
+  holds(name: string): boolean | null {
+    return this.#follow() === undefined ? null : (this.#stored?.has(name) ?? null);
+  }
+
+  /** The files that must stay on this machine, because the bucket would keep them and is not known to have them. */
+  awaited(backups: readonly LocalBackup[]): readonly LocalBackup[] {
+    const kept = retained(backups, this.#follow()?.keepDays ?? 0);
+    return backups.filter(({ name }) => kept.has(name) && this.#stored?.has(name) !== true);
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#cancelTimer?.();
+    await this.#working;
+  }
+
+  #follow(): OffsiteSettings | undefined {
+    const settings = this.#means.settings();
+    if (JSON.stringify(settings) === this.#followed) return settings;
+    this.#followed = JSON.stringify(settings);
+    this.#dueMs = 0;
+    this.#stored = null;
+    if (settings === undefined) [this.#failure, this.#behindSinceMs] = [null, null];
+    return settings;
+  }
+
+  async #round(withFleet: boolean): Promise<Outcome<unknown>> {
+    const { clock, log } = this.#means;
+    const settings = this.#follow();
+    if (settings === undefined) return NOT_CONFIGURED;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    this.#behindSinceMs ??= clock.wallMs();
+    const faults = await this.#work(settings, withFleet).catch((fault: unknown) => [
+      refusal('offsite-failed', String(fault)),
+    ]);
+    this.#hasTried = true;
+    const [fault] = faults;
+    if (fault === undefined) {
+      [this.#failure, this.#behindSinceMs] = [null, null];
+      return ok(null);
+    }
+    const waitMs = this.#failure === null ? RETRY_MS.first : Math.min(this.#failure.waitMs * 2, RETRY_MS.longest);
+    this.#failure = { because: `${fault.reason} ${fault.remedy}`, waitMs };
+    this.#dueMs = Math.min(this.#dueMs, clock.wallMs() + waitMs);
+    if (!this.#stop.signal.aborted) log(`the off-site backup failed: ${fault.reason}`);
+    return refused(fault);
+  }
+
+  /** The targets' backups are uploaded even if that of the fleet fails. */
+  async #work(settings: OffsiteSettings, withFleet: boolean): Promise<readonly Refusal[]> {
+    const { local, clock, prepare, upload } = this.#means;
+    const { signal } = this.#stop;
+    signal.throwIfAborted();
+    await prepare();
+    const faults: Refusal[] = [];
+    let listed = await local.list();
+    const hasServed = await local.hasServed();
+    if (hasServed && (withFleet || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs())) {
+      this.#isDeployed = false;
+      const taken = await local
+        .takeFleet(signal)
+        .catch((fault: unknown) => refused(refusal('backup-failed', String(fault))));
+      if (!taken.ok) faults.push(taken.refusal);
+      this.#isFleetOwed = !taken.ok;
+      listed = await local.list();
+    }
+    const followed = this.#followed;
+    const saw = (stored: readonly StoredBackup[]): void => {
+      if (followed === this.#followed) this.#stored = new Set(stored.map(({ name }) => name));
+    };
+    const uploaded = await upload(settings, { local: hasServed ? listed.backups : [], saw, signal });
+    if (!uploaded.ok) faults.push(uploaded.refusal);
+    const ofFleet = newestFirst(listed.backups.filter(isOfFleet));
+    const awaited = this.awaited(ofFleet);
+    await local.remove(ofFleet.slice(1).filter((one) => !awaited.includes(one)));
+    if (hasServed && faults.length === 0)
+      this.#dueMs = Math.min(this.#dueMs, this.#fleetDueMs(settings, listed.backups));
+    return [...faults, ...listed.faults];
+  }
+
+  /** Also due after each target's backup, so that the bindings, secrets and commits that go with it are there too. */
+  #fleetDueMs({ schedule }: OffsiteSettings, backups: readonly LocalBackup[]): number {
+    const nowMs = this.#means.clock.wallMs();
+    const newest = newestFirst(backups).find(({ takenAt }) => Date.parse(takenAt) <= nowMs);
+    if (newest === undefined || !isOfFleet(newest)) return 0;
+    const lastMs = Date.parse(newest.takenAt);
+    const scheduledMs = nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY;
+    return this.#isDeployed ? Math.min(scheduledMs, lastMs + AFTER_DEPLOYMENT_MS) : scheduledMs;
+  }
+
+  /** Reports what is amiss, and sets the timer. */
+  #rest(): void {
+    if (this.#stop.signal.aborted) return;
+    const { clock, timers, report } = this.#means;
+    const nowMs = clock.wallMs();
+    const causes = new Map<IncidentCode, string>(
+      this.#failure === null ? [] : [['offsite-failed', this.#failure.because]],
+    );
+    if (this.#behindSinceMs !== null && nowMs > this.#behindSinceMs + OVERDUE_MS) {
+      causes.set('offsite-overdue', `Uploads are behind since ${new Date(this.#behindSinceMs).toISOString()}.`);
+    }
+    // What an earlier daemon reported stays open until a round has succeeded (I10).
+    report(causes, this.#hasTried && this.#failure === null ? undefined : CODES);
+    const waitMs = this.#working === null ? Math.min(LOOK_AGAIN_MS, this.#dueMs - nowMs) : LOOK_AGAIN_MS;
+    this.#cancelTimer?.();
+    this.#cancelTimer = timers.after(Math.max(1, waitMs), () => this.look());
+  }
+}

@@ -1,0 +1,48 @@
+import { entries } from './entry.ts';
+
+export const offsiteErrors = entries({
+  'offsite-not-configured': {
+    reason: 'The fleet has no bucket for its backups.',
+    remedy: 'Run idunn offsite init URL.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'offsite-key-needed': {
+    reason: 'The bucket works, and no key for the backups was named.',
+    remedy: 'Name a public age key; idunn offsite init makes one.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'offsite-key-unusable': {
+    reason: 'The age key cannot be used, or does not open the backup.',
+    remedy: 'Use the key file that idunn offsite init or age-keygen wrote. A public key begins with age1.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'offsite-backup-missing': {
+    reason: 'The bucket holds no such backup.',
+    remedy:
+      'Give the URL as idunn offsite init had it, with its prefix. On a machine with the fleet, idunn offsite list shows the backups.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'offsite-ambiguous': {
+    reason: 'The bucket holds backups of several fleets, or of machines that ran at the same time.',
+    remedy: 'Choose one with --source.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'offsite-failed': {
+    reason: 'Backups could not be brought to the bucket or from it.',
+    remedy:
+      'Remove the cause. Backups wait on this machine, and Idunn tries again within five minutes; idunn offsite backup tries at once.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'offsite-overdue': {
+    reason: 'Backups have waited more than six hours for their upload.',
+    remedy: 'Check the network and the store; idunn offsite list shows what waits.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+});
