@@ -62,7 +62,11 @@ test('a signed package goes through GitLab’s registry to a fleet that demands 
   await builder.daemon();
   await said(builder, 'up', TARGET);
   const publishers = /\[trust\]: (.*)/.exec(await said(builder, 'key', 'publisher', key))?.[1];
-  await said(builder, 'release', 'push', TARGET, `${host}/acme/web:stable`, '--sign-with', key);
+  const push = ['release', 'push', TARGET, `${host}/acme/web:stable`, '--sign-with', key];
+  const { out, err } = await builder.idunn(...push);
+  assert.match(out + err, /unknown media type.*plain_media_types = true/s);
+  await appendFile(join(builder.directory, 'fleet.toml'), 'plain_media_types = true\n');
+  await said(builder, ...push);
 
   await mkdir(join(server.directory, 'policies'), { recursive: true });
   await writeFile(join(server.directory, 'policies/web.toml'), `schema = "idunn.policy/v1"\n[trust]\n${publishers}\n`);

@@ -6,6 +6,7 @@ export interface Assignment {
   fault(why: string): '';
   /** The value that an earlier line gave to a variable, or a fault. */
   variable(name: string): string;
+  isSet(name: string): boolean;
 }
 
 /** `rest` is the file from just after the `=`. `null`: a quote is never closed. */
@@ -117,12 +118,15 @@ const systemd = joined(
 const godotenv = replacing(/\\.|\$(?:[A-Z0-9_]+|\{\w*\}?)/gs, (one) => (/[nr]/.test(one) ? controlOrItself(one) : one));
 const dokku: ValueReader = (rest, at) => firstOf([DOUBLE, godotenv])(rest, at) ?? shell(rest, at);
 
-const EXPANDED = /`[^`]+`|\$[\w{(]/;
+/** A `$` within a word is more often part of a password or a hash. The import names such a line. */
+const EXPANDED = /^`[^`]+`$|\$[{(]|^\$[A-Z_][A-Z0-9_]*$/;
 const withoutReference: Decode = (text, at) =>
-  EXPANDED.test(text) ? at.fault('its $ or ` is a reference or a command for some tools, and text for others') : text;
+  EXPANDED.test(text.trim()) || [...text.matchAll(/\$(\w+)/g)].some(([, name = '']) => at.isSet(name))
+    ? at.fault('its $ or ` is a reference or a command for some tools, and text for others')
+    : text;
 
 const commonDouble: Decode = (text, at) => {
-  withoutReference(text.replaceAll(/\\./gs, ' '), at);
+  withoutReference(text.replaceAll(/\\./gs, '.'), at);
   return text.replaceAll(/\\(.)/g, (pair, one: string) => {
     if (/[!`]/.test(one)) return at.fault('Dokku drops the backslash before ! and `, and other tools keep it');
     return /["$\\nrt]/.test(one) ? controlOrItself(one) : pair;

@@ -6,6 +6,8 @@ const LINES_SHOWN = 10;
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 /** What a shell, Compose, Coolify, 1Password, dotenvx or SOPS would replace. */
 const REFERENCE = /\$\{|\$\(|^\$[A-Za-z_]\w*$|^\{\{.+\}\}$|^op:\/\/|^encrypted:|^ENC\[/;
+/** What only some tools would replace: Next.js and Vite do, and Node's dotenv does not. */
+const EMBEDDED = /\$\w|`[^`]+`/;
 
 export interface ImportedSecret extends EnvEntry {
   /** The name under which it is stored. */
@@ -40,9 +42,11 @@ export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, optio
     if (stored.has(secret)) return 'is empty, so the stored value stays; --allow-empty replaces it';
     return file.format === 'vercel' ? 'is empty, as Vercel leaves a sensitive value, and was not stored' : null;
   };
+  const mayBeExpanded = file.format === null || file.format === 'dotenv';
   const remarks = (one: ImportedSecret): (string | false)[] => [
     one.value.trim() === '' && 'is empty',
-    REFERENCE.test(one.value) && 'looks like a reference or a command, and was stored as that text',
+    (REFERENCE.test(one.value) || (mayBeExpanded && EMBEDDED.test(one.value))) &&
+      'looks like a reference or a command, and was stored as that text',
     file.format === 'vercel' && /[\n\r]/.test(one.value) && 'got a line break for each \\n; Vercel writes both alike',
     file.format === 'docker' && /^(["']).*\1$/.test(one.value) && 'keeps its quotes, as it does with Docker',
     !VARIABLE_NAME.test(one.name) && 'needs another name as a variable: letters, digits and underscores',
@@ -56,9 +60,18 @@ export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, optio
       const leftOut = whyLeftOut(one);
       return (leftOut === null ? remarks(one) : [leftOut]).flatMap((text) => (text === false ? [] : said(one, text)));
     }),
+    ...(file.format === 'dotenv' || file.format === 'kamal'
+      ? cutAtHash(bytes, secrets).map((one) => said(one, 'ends at its #'))
+      : []),
     ...(file.format === null ? disagreements(bytes, secrets) : []),
   ];
   return { secrets, faults, notes };
+}
+
+/** These readers begin a comment in the middle of a word. */
+function cutAtHash(bytes: Uint8Array, entries: readonly EnvEntry[]): readonly EnvEntry[] {
+  const whole = new Map(parseEnvFile(bytes).entries.map(({ line, value }) => [line, value]));
+  return entries.filter(({ line, value }) => whole.get(line)?.startsWith(`${value}#`));
 }
 
 /** The lines that have another value for a tool which can read the whole file. */

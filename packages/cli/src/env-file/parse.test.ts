@@ -60,7 +60,7 @@ test('a reference or a command is never read as text by a format that would repl
   const commands = ['$(cat config/master.key)', '"$(op read x)"'];
   const ticks = ['`hostname`', '"a`id`"'];
   const refused: [EnvFormat | undefined, string[]][] = [
-    [undefined, [...values, ...commands, ...ticks]],
+    [undefined, ['$KEY', `$\{KEY}`, ...commands, '`hostname`']],
     ['shell', [...values, ...commands, ...ticks, '$$', "$'a'", '~/data', 'a;b', 'a b']],
     ['kamal', [...values, ...commands]],
     ['compose', values],
@@ -126,6 +126,18 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   },
 };
 
+test('a password with a dollar sign is stored and named; a reference to a line above or a cut key is refused', () => {
+  const planned = (text: string, format?: EnvFormat) =>
+    planImport(Buffer.from(text), new Set(), format ? { format } : {});
+  for (const value of ['pa$word', '$2b$10$abc', 'a`id`']) {
+    const { secrets, notes } = planned(`A="${value}"`);
+    assert.deepEqual([secrets[0]?.value, notes[0]?.startsWith('Line 1: A looks like a reference')], [value, true]);
+  }
+  assert.match(String(read('PW=x\nURL=pg://u:$PW@h')), /^line 2: /);
+  assert.match(String(read('KEY=-----BEGIN KEY-----\nMIIsecret==')), /^line 1: it has only the first line of a key/);
+  assert.deepEqual(planned('P=ab#c', 'dotenv').notes, ['Line 1: P ends at its #.']);
+});
+
 for (const [tool, { format, line, head = '', loses }] of Object.entries(WRITERS)) {
   test(`${tool} comes back exactly with its format; without, exactly or with the line named`, () => {
     const property = fc.property(variables, (values) => {
@@ -134,7 +146,8 @@ for (const [tool, { format, line, head = '', loses }] of Object.entries(WRITERS)
       const text = head + written.map(([name, value]) => line(name, value)).join('');
       assert.deepEqual(read(text, format), Object.fromEntries(written));
       const { secrets, faults, notes } = planImport(Buffer.from(text), new Set(), { allowEmpty: true });
-      if (faults.length > 0 || notes.some((note) => new RegExp(`--format .*${format}`).test(note))) return;
+      const naming = new RegExp(`--format .*${format}|looks like a reference`);
+      if (faults.length > 0 || notes.some((note) => naming.test(note))) return;
       assert.deepEqual(
         Object.fromEntries(secrets.map(({ name, value }) => [name, value])),
         Object.fromEntries(written),

@@ -27,6 +27,7 @@ export interface EnvFile {
 const NAME = /^\w[\w.-]*$/;
 const LEFT_SIDE = /^[ \t]*(?:export[ \t]+)?([^\s=#]+)[ \t]*=/;
 const WITHOUT_EXPORT = /^[ \t]*([^\s=#]+)[ \t]*=/;
+const CUT_KEY = 'it has only the first line of a key; put the key in quotes, or store it with idunn secret set';
 const BLANK = /^[^\S\n]*(?:#[^\n]*)?(?:\n|$)/;
 
 /** The tools skip a line that they do not understand, which would lose a value silently. Here it is a fault. */
@@ -65,6 +66,7 @@ export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
       pass(left.length + found.length);
       const isFollowed = (format === 'shell' || format === 'dokku') && /^[ \t]+\w+=/.test(rest);
       if (!isFollowed && !BLANK.test(rest)) whys.push('there is text after the value or its closing quote');
+      if (/-----BEGIN /.test(found.value) && !/-----END /.test(found.value)) whys.push(CUT_KEY);
       if (!isFollowed) passLine();
       const [why] = whys;
       if (why === undefined) {
@@ -84,6 +86,7 @@ function assignment(above: ReadonlyMap<string, string>, whys: string[]): Assignm
   };
   return {
     fault,
+    isSet: (name) => above.has(name),
     variable(name) {
       const value = above.get(name) ?? fault('it refers to a variable that no line above it sets');
       expanded += value.length;

@@ -59,7 +59,8 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     const recipe = await recipeOf(plan, signal);
     if (!recipe.ok) return recipe;
     const root = releaseDirectory(ground.directories.releases, last.release);
-    const order = { plan, release: sealed.value, root, recipe: recipe.value, key, repository, tenant };
+    const hasPlainTypes = ground.fleet.last.fleet.registry?.plain_media_types ?? /^[^/]*gitlab/.test(repository);
+    const order = { plan, release: sealed.value, root, recipe: recipe.value, key, repository, tenant, hasPlainTypes };
     const packed = await packRelease(packages.store, order, signal);
     return packed.ok ? packages.read(packed.value) : packed;
   }

@@ -130,6 +130,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     const told = cause === '' ? '' : ` (${cause.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
     const reason = `${repository} answered ${status}${told} for ${what}`;
     if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
+    if (/unknown media type/.test(cause)) throw new RegistryFault('registry-media-type', `${reason}.`);
     const code = isPassing(answer) ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';
     throw new RegistryFault(code, `${reason}.`);
   }

@@ -37,6 +37,12 @@ export const registryErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'registry-media-type': {
+    reason: 'A registry takes only the media types of its own list, as GitLab’s does.',
+    remedy: 'Write plain_media_types = true under [registry] in fleet.toml of the fleet that builds, and push again.',
+    blame: 'user',
+    retry: 'final',
+  },
   'registry-denied': {
     reason: 'A registry wants a login, or does not allow this to the one that Idunn has.',
     remedy: 'Run docker login as the daemon’s user, or name a file with the login in registry.auth_file of fleet.toml.',

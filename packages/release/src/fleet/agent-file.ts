@@ -44,7 +44,10 @@ export const agentShape = {
       }),
     )
     .default({}),
-  registry: registryTable.extend({ auth_file: ownPath.optional(), ca_file: caFile }).default({}),
+  registry: registryTable
+    .omit({ plain_media_types: true })
+    .extend({ auth_file: ownPath.optional(), ca_file: caFile })
+    .default({}),
 } as const;
 
 /** agent.toml: what the owner of another machine grants. */

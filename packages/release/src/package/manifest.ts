@@ -83,23 +83,23 @@ export const descriptorOf = (mediaType: string, bytes: Uint8Array): OciDescripto
 export const documentsOf = (of: PackageLayout): OciDescriptor[] => [of.statement, of.files, of.provenance, of.recipe];
 
 /** It holds no time, so the same layers give the same digest. */
-export function packageManifest(layout: PackageLayout, commit: string): Buffer {
+export function packageManifest(layout: PackageLayout, commit: string, hasPlainTypes = false): Buffer {
   const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts].map((blob, at) =>
-    withPlainType(blob, at === 0 ? PLAIN_CONFIG : PLAIN_LAYER),
+    hasPlainTypes ? withPlainType(blob, at === 0 ? PLAIN_CONFIG : PLAIN_LAYER) : blob,
   );
   const annotations = {
     'org.opencontainers.image.revision': commit,
-    [TYPE_ANNOTATION]: PACKAGE_TYPE,
+    ...(hasPlainTypes && { [TYPE_ANNOTATION]: PACKAGE_TYPE }),
     [TENANT_ANNOTATION]: layout.tenant,
   };
-  return Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, config, layers, annotations }));
+  const head = { schemaVersion: 2, mediaType: OCI_MANIFEST, ...(!hasPlainTypes && { artifactType: PACKAGE_TYPE }) };
+  return Buffer.from(canonicalJson({ ...head, config, layers, annotations }));
 }
 
 /** Checks a manifest against the limits, before any of its blobs is fetched. */
 export function readLayout(bytes: Uint8Array): Outcome<PackageLayout> {
   const name = digestBytes(bytes);
   const read = ociManifest.safeParse(jsonOf(bytes)).data;
-  // Earlier versions of Idunn wrote the real types into `artifactType` and `mediaType`.
   if (read === undefined || (read.artifactType ?? read.annotations?.[TYPE_ANNOTATION]) !== PACKAGE_TYPE) {
     const found = read === undefined ? 'no OCI image manifest' : (read.artifactType ?? read.config.mediaType);
     return refused(refusal('package-foreign', `${name} is no package of Idunn: it is ${found}.`));

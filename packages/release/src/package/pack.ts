@@ -21,12 +21,13 @@ export interface PackOrder {
   readonly key: SigningKey;
   readonly repository: string;
   readonly tenant?: string | undefined;
+  readonly hasPlainTypes?: boolean;
 }
 
 /** Makes the package of a release in the store. The same release, key and tenant give the same digest. */
 export async function packRelease(
   store: BlobStore,
-  { plan, release, root, recipe, key, repository, tenant }: PackOrder,
+  { plan, release, root, recipe, key, repository, tenant, hasPlainTypes }: PackOrder,
   signal: AbortSignal,
 ): Promise<Outcome<Digest>> {
   const excess = excessOfFiles(release.artifacts);
@@ -56,7 +57,7 @@ export async function packRelease(
         artifacts: artifacts.map(({ mediaType, digest, size }) => ({ mediaType, digest, size })),
         tenant,
       };
-      const manifest = packageManifest(layout, release.revision);
+      const manifest = packageManifest(layout, release.revision, hasPlainTypes);
       const read = readLayout(manifest);
       if (!read.ok) return read;
       const place = await store.open(digestBytes(manifest));

@@ -119,13 +119,13 @@ test('a manifest of an image, or above a limit, is refused by name', async (t) =
   const manifest = jsonOf(held.manifest) as { layers: object[] };
   const refusalFor = (change: object) => refusalOf(readLayout(Buffer.from(JSON.stringify({ ...manifest, ...change }))));
   const [last] = held.layout.artifacts;
-  assert.equal(refusalFor({ annotations: {} }).code, 'package-foreign');
+  assert.equal(refusalFor({ artifactType: undefined }).code, 'package-foreign');
   assert.equal(refusalFor({ layers: manifest.layers.toReversed() }).code, 'package-foreign');
   assert.match(refusalFor({ layers: [...manifest.layers, ...Array(61).fill(last)] }).reason, /65 layers/);
   assert.equal(refusalFor({ layers: [...manifest.layers, { ...last, size: 2 ** 32 }] }).code, 'package-too-large');
 });
 
-test('a package and a signature with the media types of earlier versions pull and verify', async (t) => {
+test('a package and a signature with Idunn’s own media types pull and verify', async (t) => {
   const { held, place } = await packed(t, ORDINARY);
   const { statement, files, provenance, recipe, artifacts } = held.layout;
   const manifestOf = (artifactType: string, about: object): Buffer =>

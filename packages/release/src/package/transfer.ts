@@ -112,7 +112,7 @@ async function putReferrer(
     return registry.putManifest(digestBytes(bytes), bytes);
   };
   const typed = await put({ artifactType: layer.mediaType, config: EMPTY_CONFIG, layers: [layer] });
-  if (typed.ok || !typed.refusal.reason.includes('unknown media type')) return typed;
+  if (typed.ok || typed.refusal.code !== 'registry-media-type') return typed;
   return put({ config: { ...EMPTY_CONFIG, mediaType: PLAIN_CONFIG }, layers: [withPlainType(layer, PLAIN_LAYER)] });
 }
 

@@ -11,12 +11,11 @@ test('a schedule of another tool is refused by name, with the expression that me
     ['rate(5 minutes)', 'AWS', '*/5 * * * *'],
     ['rate(7 minutes)', 'AWS', null],
     ['@every 6h', 'Go', '0 */6 * * *'],
-    ['0 0 12 ? * 2', 'Spring, like "0 12 * * 2"', '0 12 * * MON'],
+    ['0 0 12 ? * 2', 'from Spring, it means "0 12 * * 2"', '0 12 * * MON'],
     ['0 15 10 ? * 6#3', 'Quartz', '15 10 * * FRI#3'],
     ['0 5/15 * * * ?', 'Quartz', '5-59/15 * * * *'],
     ['0 15 10 * * ? *', 'Quartz', '15 10 * * *'],
     ['0 15 10 * * ? 2027', 'Quartz', null],
-    ['0 0 9 1-7 * MON', 'Spring', '0 9 1-7 * +MON'],
     ['0/15 * * * *', 'Quartz', '*/15 * * * *'],
     ['H H(2-4) * * 1-5', 'Jenkins', '0 2 * * 1-5'],
     ['H/15 * H * *', 'Jenkins', '*/15 * 1 * *'],
@@ -36,8 +35,15 @@ test('a schedule of another tool is refused by name, with the expression that me
   }
 });
 
-test('six fields stay a second and five fields where no tool reads them otherwise', () => {
-  for (const cron of ['*/2 * * * * *', '0 0 12 * * ?', '0 0 12 ? * MON-FRI', '0 0 12 * * 1', '0 0 ? * 1']) {
+test('six fields stay a second and five fields unless they show another tool', () => {
+  for (const cron of [
+    '*/2 * * * * *',
+    '0 0 12 * * ?',
+    '0 0 12 ? * MON-FRI',
+    '0 0 12 * * 1',
+    '0 0 9 1 * MON',
+    '0 0 ? * 1',
+  ]) {
     assert.equal(cronFault(cron), null, cron);
   }
 });

@@ -64,19 +64,15 @@ function byFields(fields: readonly string[]): Dialect | null {
 }
 
 function sixFields(fields: readonly string[]): Dialect | null {
-  const [second, , hour, day = '', month, weekday = ''] = fields;
+  const [, , hour, day, month, weekday = ''] = fields;
   if (hour === '?' || month === '?' || /^\d{4}/.test(weekday)) return aws(fields);
   if (day === '?' && fromOne(weekday) !== weekday) {
     const spring = standard(fields.slice(1));
-    const what = `Quartz counts weekdays from Sunday as 1, and Spring, like "${spring}", from Monday`;
-    return withSeconds(`${what}. This is a schedule of one of them, taken here for Quartz`, fields, fromOne);
+    const what = `Spring and Quartz number the weekdays differently. If this is from Spring, it means "${spring}"`;
+    return withSeconds(`${what}. Otherwise it is from Quartz`, fields, fromOne);
   }
-  if (fields.some((field) => /(?:^|,)\d+\//.test(field))) {
-    return withSeconds('this is a Quartz or Spring schedule', fields, String);
-  }
-  if (second !== '0' || [day, weekday].some((field) => /^[*?+]/.test(field))) return null;
-  const what = 'this is a Spring schedule, where day and weekday must both match. In cron either may, unless + says so';
-  return withSeconds(what, fields, (days) => `+${days}`);
+  const isStepped = fields.some((field) => /(?:^|,)\d+\//.test(field));
+  return isStepped ? withSeconds('this is a Quartz or Spring schedule', fields, String) : null;
 }
 
 function withSeconds(what: string, fields: readonly string[], weekdays: (field: string) => string): Dialect {
