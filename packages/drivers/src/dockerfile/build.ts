@@ -38,7 +38,8 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
     ended();
     return described;
   }
-  const prepared = await prepareBuild(engine, site, stages);
+  const isPodman = described.value.startsWith('Podman');
+  const prepared = await prepareBuild(engine, site, stages, isPodman);
   if (!prepared.ok) {
     ended();
     return prepared;
@@ -53,7 +54,6 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
     return removed;
   };
   const pid = await startAnchor(engine, { name, labels, uid, limits, egress, timeoutMs: request.step.timeoutMs });
-  const isPodman = described.value.startsWith('Podman');
   const { modern, images } = prepared.value;
   const options = pid.ok ? builderOptions({ ...grant, isPodman, anchor: { name, pid: pid.value }, modern }) : pid;
   if (!options.ok) {

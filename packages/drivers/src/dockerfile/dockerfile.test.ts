@@ -12,7 +12,7 @@ import { traceReader } from './trace.ts';
 const args = new Map(Object.entries({ SOURCE_COMMIT: 'abc', TOKEN: 'secret' }));
 const read = (source: string) => readDockerfile(source, { args, architecture: 'x64' });
 
-function rewritten(source: string, hasHostNetwork = false) {
+function rewritten(source: string, hasHostNetwork = false, isPodman = true) {
   const dockerfile = read(source);
   const environment = new Map([['GOPATH', '/go']]);
   const images = originsOf(dockerfile).flatMap((one) =>
@@ -20,7 +20,14 @@ function rewritten(source: string, hasHostNetwork = false) {
       ? [[one.image.reference, { pinned: `${one.image.repository}@1`, environment, shell: undefined }] as const]
       : [],
   );
-  return rewrite(dockerfile, { images: new Map(images), args, labels: { a: 'b' }, cacheScope: 'own', hasHostNetwork });
+  return rewrite(dockerfile, {
+    images: new Map(images),
+    args,
+    labels: { a: 'b' },
+    cacheScope: 'own',
+    hasHostNetwork,
+    isPodman,
+  });
 }
 
 test('the engine gets pinned images, caches of the target, and only the arguments that are declared', () => {
@@ -69,9 +76,14 @@ test('I11: every other way to an image or a privilege is refused by name', () =>
   for (const [source, message] of ways) assert.throws(() => rewritten(source, true), { message }, source);
 });
 
+test('under Docker an argument keeps the cache of each stage to the target and to its last --no-cache', () => {
+  const { text } = rewritten('FROM a AS b\nRUN c\nFROM b\nRUN d', false, false);
+  assert.equal(text.match(/^ARG IDUNN_CACHE=own\nRUN /gm)?.length, 2);
+});
+
 test('I11: a build argument cannot choose the builder', () => {
   const args = new Map([['BUILDKIT_SYNTAX', 'example.org/builder']]);
-  const site = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false };
+  const site = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false, isPodman: false };
   assert.throws(() => rewrite(read('ARG BUILDKIT_SYNTAX\nFROM scratch'), site), /BUILDKIT_SYNTAX is not supported/);
 });
 

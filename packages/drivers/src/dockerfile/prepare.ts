@@ -32,9 +32,10 @@ export async function prepareBuild(
   engine: ContainerEngine,
   site: StepSite<DockerfileGrant>,
   stages: string,
+  isPodman: boolean,
 ): Promise<Outcome<PreparedBuild>> {
   try {
-    return await prepare(engine, site, stages);
+    return await prepare(engine, site, stages, isPodman);
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     const reason = `${site.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
@@ -47,6 +48,7 @@ async function prepare(
   engine: ContainerEngine,
   { request, grant, tree, signal, line }: StepSite<DockerfileGrant>,
   stages: string,
+  isPodman: boolean,
 ): Promise<Outcome<PreparedBuild>> {
   const build = request.step.dockerfile;
   if (build === undefined) throw new TypeError('a step without a Dockerfile');
@@ -73,7 +75,8 @@ async function prepare(
   const owner = shortHash(`${stages}/${targetOf(request.stage)}`);
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
   const labels = { [BUILD_LABEL]: owner, 'idunn.cache': cacheScope };
-  const rewritten = rewrite(dockerfile, { images, args, labels, cacheScope, hasHostNetwork: grant.network === 'host' });
+  const hasHostNetwork = grant.network === 'host';
+  const rewritten = rewrite(dockerfile, { images, args, labels, cacheScope, hasHostNetwork, isPodman });
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
   // The engines give a proxy's address to every command, without an ARG.

@@ -22,6 +22,7 @@ export interface RewriteSite {
   /** Keeps the cache mounts of one target from those of another. */
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
+  readonly isPodman: boolean;
 }
 
 export interface Rewritten {
@@ -76,6 +77,8 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
     scopes.set(stage, scope);
     const { declared, declarations } = scope;
     lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
+    // Docker's BuildKit reuses the result of a command whatever the labels are, but not under another argument.
+    if (!site.isPodman) lines.push(`ARG IDUNN_CACHE=${site.cacheScope}`);
     // Only BuildKit hands them down by itself.
     lines.push(...declarations);
     for (const one of stage.instructions) {
