@@ -92,6 +92,7 @@ test('an unmodified program with state: gated, rehearsed, and never two at once'
       '.idunn-lease',
       '.idunn-lease-shm',
       '.idunn-lease-wal',
+      '.idunn-state.json',
     ]);
   });
 

@@ -27,7 +27,7 @@ test('each invariant and each statement has a test that shows it', () => {
   const invariants = entries.flatMap((entry) => /^\*\*(I\d+) /.exec(entry)?.[1] ?? []);
   assert.deepEqual(
     invariants,
-    Array.from({ length: 14 }, (_, index) => `I${index + 1}`),
+    Array.from({ length: 15 }, (_, index) => `I${index + 1}`),
   );
   assert.deepEqual(
     entries.filter((entry) => !entry.split('\n').some((line) => TEST.test(line))),

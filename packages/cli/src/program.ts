@@ -112,6 +112,9 @@ export function program(environment: Environment, finish: Finish): Command {
       .addOption(artifactOption())
       .option('--no-cache', 'run cached steps again, and replace their results')
       .addOption(allowBreakingOption().conflicts('at'))
+      .addOption(
+        new Option('--new-state', 'give up a state that is gone: start empty, or on what is there now').conflicts('at'),
+      )
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
       .addOption(
@@ -128,7 +131,7 @@ export function program(environment: Environment, finish: Finish): Command {
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
-      onlyForOne(command, 'artifact', 'allowBreaking');
+      onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
       const { batchCommand } = await import('./commands/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }

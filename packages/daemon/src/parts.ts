@@ -221,7 +221,8 @@ export function apiParts(
       workload: drivers.workload,
       engine,
       admitted: (target) => admittedDossier(store, target),
-      whyNot: (plan) => whyOnlyHere(ground, plan, 'idunn exec works'),
+      whyNot: async (plan) =>
+        whyOnlyHere(ground, plan, 'idunn exec works') ?? engine.whyStateGone(plan.target, plan.state),
       permit: (build) => engine.releases.permit(build),
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),

@@ -139,6 +139,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'takes secrets out of the logs of ended programs',
   },
   { path: `${drivers}/sqlite-lease/claim-file.ts`, rule: 'write', because: 'keeps the owner claim beside a state' },
+  { path: `${drivers}/sqlite-lease/marker-file.ts`, rule: 'write', because: 'keeps the marker of a state' },
+  { path: `${drivers}/sqlite-lease/state-marks.ts`, rule: 'write', because: 'makes the root of a new state' },
   { path: `${drivers}/sqlite-lease/store-connection.ts`, rule: 'write', because: 'opens stores' },
   {
     path: `${drivers}/sqlite-lease/store-file.ts`,

@@ -28,6 +28,7 @@ import { decideScaling } from './replicas/scaling.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
 import { outOfShare, stagesGiveWay } from './rollout/leaving.ts';
 import { decideSite } from './site/decide-site.ts';
+import { withoutState } from './state/steps.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { bootOf, can, type DeployEvidence } from './steps/evidence.ts';
 import { decideBy, type Fallible } from './steps/steps.ts';
@@ -41,7 +42,8 @@ export function decide(recorded: TransactionRecord, e: DeployEvidence): Decision
     afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? stagesGiveWay(tx, e) ?? arrivalEnds(tx, e);
   if (interruption !== null) return interruption;
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
-  const next = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
+  const barred = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? withoutState(tx, e);
+  const next = barred ?? underClaim(tx, e, decideAtHome(tx, e));
   return outOfShare(tx, e, next);
 }
 

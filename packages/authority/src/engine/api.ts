@@ -1,6 +1,6 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { PlannedDependency } from '@idunn/release';
+import type { PlannedDependency, StateContract } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
 import type { MigrationView } from '../records/migration.ts';
@@ -204,6 +204,8 @@ export interface EngineApi {
   noteTold(incident: string, state: IncidentEvent['state']): void;
   /** All that is amiss with a target's scheduled backups now. Incidents of the codes `unsure` stay as they are. */
   reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
+  /** Why `state` may not be copied or used now: it is not the one that the target had. `null` if it may. */
+  whyStateGone(target: string, state: StateContract | null): Promise<Refusal | null>;
   /** Why a target's certificates are not obtained; `null`: they are. */
   reportCertificates(target: string, detail: string | null): void;
   /** Where the adoption of a target was left unfinished; `null`: it was not. */

@@ -14,6 +14,7 @@ import type { Library } from './library.ts';
 import type { ReleaseBook } from './life/release-book.ts';
 import type { TakeOffs } from './life/take-offs.ts';
 import type { TargetMachines } from './machines/target-machines.ts';
+import type { StateQuestions } from './state-questions.ts';
 import type { TrustQuestions } from './trust-questions.ts';
 
 /** What every actor shares. */
@@ -36,6 +37,8 @@ export interface EngineCore {
   readonly machines?: TargetMachines;
   /** Without it, no rule of trust is looked at. */
   readonly trust?: TrustQuestions;
+  /** Without it, nothing asks whether a state is the one that its target had. */
+  readonly states?: StateQuestions;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   /** `MachineSilent` is no fault: it is noted, and nobody is told. */

@@ -42,6 +42,8 @@ import { RolloutBook } from './rollout-book.ts';
 import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site-watch.ts';
+import { StateCheck } from './state-check.ts';
+import { StateWatch } from './state-watch.ts';
 import { StopBook } from './stop-book.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { portsOf } from './taken-ports.ts';
@@ -111,6 +113,9 @@ export function createEngine(
     get trust() {
       return trust;
     },
+    get states() {
+      return states;
+    },
     removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
@@ -140,6 +145,7 @@ export function createEngine(
       if (isFurther(target)) actors.get(targetOf(target))?.wake();
       routes.lookAt(actors.get(target));
       sites.lookAt(actors.get(target));
+      void stateWatch.lookAt(actors.get(target));
       unrecorded.concluded(targetOf(target));
       trust.look(target);
       links.look();
@@ -169,6 +175,8 @@ export function createEngine(
   const moves = new MoveBook(core, actorOf);
   const rollouts = new RolloutBook(core, actors);
   const routes = new RouteWatch(core, () => actors.values());
+  const states: StateCheck = new StateCheck(core, actors);
+  const stateWatch = new StateWatch(core, states);
   const sites = new SiteWatch(core);
   const unrecorded = new UnrecordedWatch(core, (target) => replicas.actorsOf(target));
   const verdicts = new VerdictWatch(core, () => actors.values());
@@ -206,6 +214,7 @@ export function createEngine(
   async function viewOf(target: string): Promise<TargetView> {
     const one = (name: string): Promise<TargetView> =>
       targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
+    await stateWatch.refresh(actors.get(target));
     const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
     const view = await withReplicas(first, scaleOf(actors.get(target)?.record?.value), one);
     const scheduled = await jobs.views(actors.get(target));
@@ -246,6 +255,7 @@ export function createEngine(
       stops.start();
       routes.start();
       for (const { actor } of found) sites.lookAt(actor);
+      for (const { actor } of found) void stateWatch.lookAt(actor);
       const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       core.disks?.start();
@@ -321,6 +331,8 @@ export function createEngine(
 
     reportRegion: troubleReporter(core.incidents),
 
+    whyStateGone: (target, state) => states.whyNot(target, state),
+
     whyNotReady: (dependency) => graph.whyNotReady(dependency),
 
     moves,
@@ -345,6 +357,7 @@ export function createEngine(
       trust.stop();
       routes.stop();
       sites.stop();
+      stateWatch.stop();
       unrecorded.stop();
       links.stop();
       core.disks?.stop();

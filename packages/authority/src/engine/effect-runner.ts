@@ -73,7 +73,7 @@ export class EffectRunner {
     if (effect.kind === 'erase' && effect.part === 'files') core.removing?.(context.target, effect.by.actor);
     let outcome: EffectAnswer['outcome'] | null = null;
     try {
-      outcome = await core.building(effect.kind, target, () => perform(context, effect));
+      outcome = await core.building(effect.kind, target, () => perform(context, effect, core.states));
     } catch (fault) {
       if (!(fault instanceof MachineSilent)) throw fault;
       // Silence is no answer (I10), where the target waits for that machine: it is woken when the machine is back.

@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/release';
 import { isTakeOff } from '../decisions/life/take-off.ts';
 import type { DeployEvidence, Marks } from '../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../ports/capabilities.ts';
-import type { TargetRecord } from '../records/target.ts';
+import { onDuty, type TargetRecord } from '../records/target.ts';
 import { type EngineCore, readOn } from './core.ts';
 import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
 import { readSite } from './read-site.ts';
@@ -43,6 +43,10 @@ export async function gather(
   const ofSite = site === null ? null : await site;
   const staged = readRollout(core, run.tx, target.queue, restartWaits);
   const rollout = staged === null ? null : { rollout: await staged };
+  // A restart has no plan of its own while it is planned.
+  const duty = run.tx.request.kind === 'restart' ? onDuty(target) : null;
+  const contract = (plan ?? (duty && plans[duty.plan]))?.state;
+  const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
   const slots = words(context, run, target, readings);
   run.hear(slots);
   const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
@@ -54,6 +58,7 @@ export async function gather(
     ...ofSite,
     ...rollout,
     ...graph,
+    ...state,
     ...(trust === null ? null : { trust }),
     ...(beside !== undefined && isTakeOff(beside.tx) ? { isTakingOff: true } : null),
     ...(machine === undefined ? null : { machine }),

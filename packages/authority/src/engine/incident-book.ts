@@ -35,6 +35,7 @@ export type IncidentSource =
   | 'releases'
   | 'route'
   | 'site'
+  | 'state'
   | 'trust'
   | 'unrecorded'
   | 'verdicts'

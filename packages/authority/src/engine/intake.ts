@@ -217,6 +217,7 @@ function requestOf(
         ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
         ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
+        ...(command.newState === undefined ? {} : { newState: true }),
         ...allowanceOf(command),
       };
     case 'rollback':

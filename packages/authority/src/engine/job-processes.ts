@@ -46,6 +46,8 @@ export class JobProcesses {
     const begin = async (): Attempt['begun'] => {
       // A transaction may have taken the target while the intent was written.
       if (standing?.document.activation !== document.activation) return { exit: null, isCutOff: true };
+      const gone = (await this.#core.states?.whyNot(target, state)) ?? null;
+      if (gone !== null) return { refusal: gone };
       const request = { target, job, activation: document, release, state, launch: companionLaunch(launch, planned) };
       const started = await this.#port().start(request);
       return started.ok ? null : { refusal: started.refusal };

@@ -15,6 +15,7 @@ import { accepting, migration, readState } from './perform-migration.ts';
 import { eraseSites, performSite } from './perform-site.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { share } from './rollout-ports.ts';
+import { isGuarded, type StateQuestions } from './state-questions.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
 const LAST_LINES = 20;
@@ -22,8 +23,10 @@ const LAST_LINES = 20;
 /**
  * Carries out one effect. A port that throws has failed in a way of its own; its words are kept, nothing is inferred.
  */
-export async function perform(context: Performing, effect: Effect): Promise<Outcome<unknown>> {
+export async function perform(context: Performing, effect: Effect, states?: StateQuestions): Promise<Outcome<unknown>> {
   try {
+    const gone = states !== undefined && isGuarded(effect) ? await states.before(context.target, effect) : null;
+    if (gone !== null) return refused(gone);
     return await carryOut(context, effect);
   } catch (fault) {
     rethrowSilence(fault);
@@ -157,6 +160,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'withdraw':
     case 'grant':
       return speak(context, effect);
+    case 'mark-state':
+      return machine.lease.mark?.(effect.state, effect.marking) ?? ok(null);
     case 'prepare-lease':
     case 'adopt-lease':
     case 'write-claim':
@@ -281,6 +286,11 @@ async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
+  // On a new machine nothing has made the root. Only an operator's restore may, because it does not begin empty.
+  if (effect.kind === 'verify-backup' && plan.state && (await machine.lease.look?.(plan.state))?.kind === 'absent') {
+    const made = await machine.lease.mark?.(plan.state, 'anew');
+    if (made?.ok === false) return made;
+  }
   return effect.kind === 'verify-backup'
     ? machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal)
     : machine.restore.replace({ ...effect.request, plan }, signal);

@@ -17,7 +17,7 @@ import { rethrowSilence } from '../ports/machine-link.ts';
 import type { RunningLaunch } from '../ports/workload-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
 import type { TargetRecord } from '../records/target.ts';
-import { isAfterBoot, type TransactionRecord } from '../records/transaction.ts';
+import type { TransactionRecord } from '../records/transaction.ts';
 import type { ReaderContext } from './core.ts';
 import type { RunReadings, TransactionRun } from './transaction-run.ts';
 
@@ -64,9 +64,7 @@ export function readingsOf(
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);
   const clears = adopts || tx.request.kind === 'takeover';
   const more: readonly EvidenceSource[] = stops ? row.readsToStop : clears ? ['others'] : [];
-  // Whether the state's disk is mounted yet.
-  const disk: readonly EvidenceSource[] = phase === 'activation-issued' && isAfterBoot(tx) ? ['claim', 'rows'] : [];
-  return { reads: [...row.reads, ...more, ...disk], each: row.read === 'always' };
+  return { reads: [...row.reads, ...more], each: row.read === 'always' };
 }
 
 /** The launch at hand, of a candidate or of an incumbent that returns. */

@@ -54,6 +54,7 @@ export const INCIDENT_CODES = [
   'site-link-unexpected',
   'site-route-disagrees',
   'schedule-missed',
+  'state-gone',
   'stop-unreadable',
   'store-fault',
   'trust-lapsed',

@@ -45,6 +45,29 @@ export type SwapAnswer =
   | { readonly kind: 'busy'; readonly store: string }
   | { readonly kind: 'unknown'; readonly because: string };
 
+/** What lies in a state root now. */
+export interface StateSight {
+  /** Of the marker in the root. It is random, and goes wherever the whole state is moved. `null`: there is none. */
+  readonly id: string | null;
+  /** `fleet/target` of the owner claim; `null` if there is none. */
+  readonly owner: string | null;
+  /** The highest epoch of that claim. Every start raises it. */
+  readonly epoch: number | null;
+  readonly hasStores: boolean;
+  /** A clause for each store that had content and is gone. */
+  readonly lacks: readonly string[];
+  /** By path, which directory the root and each store of files is. They compare only while one program runs. */
+  readonly places: Readonly<Record<string, string>>;
+  /** The marker is missing, or describes the stores as they were earlier. */
+  readonly isOutdated: boolean;
+}
+
+/**
+ * `update` notes the stores that are there, and changes nothing while one is gone. `accept` also forgets those that are
+ * gone. `anew` also makes the root, and lets lease rows that are gone be made again.
+ */
+export type Marking = 'update' | 'accept' | 'anew';
+
 /** The write lease where the writes go. */
 export interface LeasePort {
   /** Creates missing store files with WAL and an empty row (epoch 0, nobody); checks links, mounts and journal mode. */
@@ -65,6 +88,10 @@ export interface LeasePort {
    * if a store that carries a row is missing (F20). Without it, no service with state arrives.
    */
   adopt?(state: StateContract, epoch: number): Promise<Outcome<LeaseRows>>;
+  /** Absent if the root is. It is asked every few seconds, and writes nothing. Without it, only the claim is read. */
+  look?(state: StateContract): Promise<Evidence<StateSight>>;
+  /** Writes the marker durably, and answers its id. A marker that is there keeps its id. `prepare` makes the first. */
+  mark?(state: StateContract, marking: Marking): Promise<Outcome<string>>;
   /** Makes the rows durable on disk. */
   sync(state: StateContract): Promise<Outcome<'durable'>>;
   readClaim(state: StateContract): Promise<Evidence<OwnerClaim>>;

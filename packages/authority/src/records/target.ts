@@ -44,6 +44,16 @@ const admissionSchema = z.strictObject({
 });
 export type Admission = z.infer<typeof admissionSchema>;
 
+/** The state that a target has had. */
+const knownStateSchema = z.strictObject({
+  /** Of its marker; `null` where the driver keeps none. */
+  id: nameSchema.nullable(),
+  /** Its owner claim has had at least this epoch. One with less lies in an earlier copy. */
+  epoch: epochSchema.exactOptional(),
+  /** Who gave up the state before it, with `--new-state`. */
+  begun: z.exactOptional(z.strictObject({ transaction: nameSchema, ...requesterShape, at: momentSchema })),
+});
+
 /** The engine's own word about one target. What is desired is the catalogue's. */
 export const targetSchema = z.strictObject({
   schema: z.literal('idunn.target/v1'),
@@ -67,6 +77,8 @@ export const targetSchema = z.strictObject({
   arrival: arrivalSchema.exactOptional(),
   /** When a restore last ended that had stopped every process. */
   restoredAt: momentSchema.exactOptional(),
+  /** Absent before the first admission with a state, and in older records. */
+  state: knownStateSchema.exactOptional(),
   cut: cutSchema.exactOptional(),
   migrated: migratedSchema.exactOptional(),
   /** Absent until the target has had more than one replica. */

@@ -15,6 +15,8 @@ export const upRequestSchema = z.strictObject({
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
+  /** The state that the target had is given up for whatever its root holds now. */
+  newState: z.exactOptional(z.literal(true)),
   ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;

@@ -15,6 +15,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
+  readonly newState?: true;
   readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
@@ -37,10 +38,11 @@ export async function up(environment: Environment, target: string, options: UpOp
     operationId,
     ...asked,
     ...(options.cache === false && { noCache: true }),
+    ...(options.newState && { newState: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
-  // A batch carries no allowance, so the providers are deployed first.
-  if (options.allowBreaking !== undefined) return run(context, request, options);
+  // A batch carries no allowance and no new state, so the providers are deployed first.
+  if (options.allowBreaking !== undefined || options.newState) return run(context, request, options);
   const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('./batch.ts');
     return runBatch(

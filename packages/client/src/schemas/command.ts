@@ -56,6 +56,8 @@ const choices = {
   artifacts,
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
+  /** The state that the target had is given up for whatever its root holds now. */
+  newState: z.exactOptional(z.literal(true)),
   ...allowance,
 };
 

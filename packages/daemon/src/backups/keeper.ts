@@ -1,6 +1,6 @@
 import { stat, unlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { askedEntry, lastServed, onDuty, type Requester } from '@idunn/authority';
+import { askedEntry, type EngineApi, lastServed, onDuty, type Requester } from '@idunn/authority';
 import { type BackupFile, type BackupListing, fileNameOf, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
@@ -26,8 +26,11 @@ type StatefulPlan = Plan & { readonly state: StateContract };
 export class BackupKeeper {
   readonly #ground: Ground;
   readonly #drivers: Pick<Drivers, 'backup' | 'release'>;
+  readonly #engine: Pick<EngineApi, 'whyStateGone'> | undefined;
 
-  constructor(ground: Ground, drivers: Pick<Drivers, 'backup' | 'release'>) {
+  /** Whoever takes backups gives the engine. */
+  constructor(ground: Ground, drivers: Pick<Drivers, 'backup' | 'release'>, engine?: Pick<EngineApi, 'whyStateGone'>) {
+    this.#engine = engine;
     this.#ground = ground;
     this.#drivers = drivers;
   }
@@ -55,6 +58,8 @@ export class BackupKeeper {
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
     const { fleet, source, state, launch } = plan.value;
+    const gone = await this.#engine?.whyStateGone(target, state);
+    if (gone) return refused(gone);
     const takenAt = new Date(clock.wallMs()).toISOString();
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
     const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
@@ -71,6 +76,8 @@ export class BackupKeeper {
     const request = { id: ids.fresh('backup'), state, launch, file, about, isLive };
     const taken = await this.#drivers.backup.take(request, signal);
     if (!taken.ok) return taken;
+    const went = await this.#engine?.whyStateGone(target, state);
+    if (went) return unlink(file).then(() => refused(went));
     const { bytes, manifest } = taken.value;
     await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
     return taken;

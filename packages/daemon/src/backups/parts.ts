@@ -27,7 +27,7 @@ export function composeBackups(
   readonly uploader: OffsiteUploader;
 } {
   const { fleet, machine } = ground;
-  const keeper = new BackupKeeper(ground, drivers);
+  const keeper = new BackupKeeper(ground, drivers, engine);
   const look = (): void => scheduler.look();
   const { parts: offsite, uploader } = composeOffsite(ground, { keeper, source: drivers.source, look }, engine);
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);

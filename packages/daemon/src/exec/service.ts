@@ -28,7 +28,7 @@ export interface ExecMeans {
   readonly workload: Pick<ProcessDriver, 'startExec' | 'clearExec' | 'redact'>;
   readonly engine: Pick<EngineApi, 'target'>;
   readonly admitted: (target: string) => Promise<Dossier | null>;
-  readonly whyNot?: (plan: Dossier['plan']) => Refusal | null;
+  readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
   /** Without it, no build is revoked. */
   readonly permit?: EngineApi['releases']['permit'];
   readonly onFault: (fault: unknown) => void;
@@ -49,7 +49,7 @@ export function createExecService(means: ExecMeans): ExecService {
     if (dossier === null || dossier.body === null) {
       return refused(refusal('exec-not-serving', `Nothing of ${target} is admitted.`));
     }
-    const barred = means.whyNot?.(dossier.plan) ?? null;
+    const barred = (await means.whyNot?.(dossier.plan)) ?? null;
     if (barred !== null) return refused(barred);
     const away = withLease && dossier.plan.region !== undefined ? (await engine.target(target))?.away : undefined;
     if (away !== undefined) return refused(away);

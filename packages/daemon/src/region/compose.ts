@@ -68,6 +68,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     copyEveryMs: settings.copyEveryMs,
     keepMs: settings.keepMs,
     storesOf: (service) => storesOf(packages, service),
+    whyStateGone: async (service) => engine.whyStateGone(service, (await packages.storesOf(service))?.state ?? null),
     async isBusy(service) {
       const read = await services.read(service);
       return read.kind === 'unknown' || (read.kind === 'seen' && read.value.busy);

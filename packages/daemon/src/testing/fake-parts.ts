@@ -157,6 +157,7 @@ export class FakeEngine implements EngineApi {
     submitBy: () => undefined,
     subscribe: () => () => undefined,
   };
+  whyStateGone = async (): Promise<null> => null;
   reportBackups = (): void => undefined;
   reportCertificates = (): void => undefined;
 

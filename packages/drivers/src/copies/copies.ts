@@ -79,6 +79,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
 
     writeMark: (service, mark) =>
       change('copy-failed', service, 'cannot be marked', async (places) => {
+        await places.stores[0]?.requireState?.();
         await writeMark(places, databases, mark);
         return 'written' as const;
       }),
@@ -109,6 +110,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
       const leftMs = (): number => dueMs - clock.monotonicMs();
       const finished = inTurn(service, async (places): Promise<Copy | 'late'> => {
         if (leftMs() <= 0) return 'late';
+        await places.stores[0]?.requireState?.();
         await writeMark(places, databases, mark);
         const untilMs = clock.wallMs();
         const flushes = places.stores.map(async (store) => {

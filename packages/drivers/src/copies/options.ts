@@ -28,6 +28,8 @@ export interface CopiesOptions {
   /** The size at which a database's log is begun anew. The default is 32 MB. */
   readonly logLimitBytes?: number;
   readonly storesOf: (service: string) => Promise<Outcome<ServiceStores>>;
+  /** Why the root does not hold the state that the service had here; `null` if it does. */
+  readonly whyStateGone?: (service: string) => Promise<Refusal | null>;
   /** Whether a deployment is at work on the service. No new log and no proof begins meanwhile. */
   readonly isBusy: (service: string) => Promise<boolean>;
   /** Whether the service has come here and does not serve yet. Its first copy waits a little for that. */

@@ -35,13 +35,17 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
   await makePrivate(directory);
   if (root === null) return { service, root, directory, work: directory, stores: [] };
   const work = await workBeside(root, directory);
+  const requireState = async (): Promise<void> => {
+    const gone = await options.whyStateGone?.(service);
+    if (gone) throw new Error(gone.reason.replace(/\.$/, ''));
+  };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
     // Its server keeps it, not this machine.
     if (kind === 'postgres') continue;
     const inside = stores.filter((other) => other.kind !== 'postgres' && other.path.startsWith(`${path}/`));
     const inner = inside.map((other) => other.path.slice(path.length + 1));
-    found.push({ service, id, kind, root, path, inner, work: join(work, 'stores', id), filesEvery });
+    found.push({ service, id, kind, root, path, inner, work: join(work, 'stores', id), filesEvery, requireState });
     await makePrivate(join(work, 'stores', id));
   }
   return { service, root, directory, work, stores: found };

@@ -14,6 +14,8 @@ export interface StorePlace {
   readonly work: string;
   /** How often files are stored, in milliseconds. */
   readonly filesEvery: number | 'continuous';
+  /** Throws while the root does not hold the service's state, so that nothing else becomes its newest copy. */
+  readonly requireState?: () => Promise<void>;
 }
 
 /** One restorable state of one store in the bucket. */

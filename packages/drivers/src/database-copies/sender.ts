@@ -105,11 +105,13 @@ export class Sender {
     this.#known ??= await this.#look();
     const known = this.#known;
     const { stored, highest } = known;
+    await this.#store.requireState?.();
     signal.throwIfAborted();
     const cut = await guard.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
     // Writing a full copy counts as the first half of it, and uploading it as the second.
     if (cut.kind === 'at-work') this.#say({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
     if (cut.kind === 'at-work') return null;
+    if (cut.waiting.some(isFull)) await this.#store.requireState?.();
     for (const span of cut.waiting) {
       const progress = (share: number): void => this.#say({ percent: Math.min(99, Math.floor(50 + 50 * share)) });
       const file = spooled(this.order.directory, span);

@@ -82,6 +82,7 @@ export class Uploader {
     if (last === null) throw new TypeError('a round before the bucket was asked');
     const untilMs = this.#ports.clock.wallMs();
     using top = pinDirectory(store.root, store.path);
+    await store.requireState?.();
     // An empty list in its place would make the loss of a disk the newest copy.
     if (top === null && last.entries.length > 1) throw new Error('its directory is gone');
     const flaws = new Map<string, string>();
@@ -91,6 +92,7 @@ export class Uploader {
       const prefix = `${KEYS.blobs(store.service)}${this.stamp}/${store.id}/${last.position + 1}/`;
       entries = await this.#storeTree(top, { ...options, inner: store.inner }, prefix, flaws);
     }
+    await store.requireState?.();
     const list = entries.filter((entry) => entry !== null);
     const isSame = this.position === last.position && isDeepStrictEqual(list, last.entries);
     const position = last.position + (isSame ? 0 : 1);

@@ -129,7 +129,7 @@ const notWritten = (file: string, because: string): Outcome<never> =>
   refused(refusal('claim-not-written', `The owner claim ${file} cannot be written: ${because}.`));
 
 /** Each fleet has a draft of its own. One that a crash has left may be the claim itself under a second name. */
-function writeDraft(draft: string, text: string): void {
+export function writeDraft(draft: string, text: string): void {
   try {
     unlinkSync(draft);
   } catch (error) {

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import type { LeasePort, LeaseRows, OwnerClaim, SwapAnswer, SwapRequest } from '@idunn/authority';
+import type { LeasePort, LeaseRows, Marking, OwnerClaim, StateSight, SwapAnswer, SwapRequest } from '@idunn/authority';
 import { type Evidence, type Outcome, systemTimers, type Timers, unknown } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { ExchangeRequest, FinishRequest } from './exchange.ts';
@@ -72,6 +72,14 @@ class ThreadedLease implements SqliteLease {
     return this.#call('adopt', state, epoch);
   }
 
+  look(state: StateContract): Promise<Evidence<StateSight>> {
+    return this.#reading('look', state);
+  }
+
+  mark(state: StateContract, marking: Marking): Promise<Outcome<string>> {
+    return this.#call('mark', state, marking);
+  }
+
   sync(state: StateContract): Promise<Outcome<'durable'>> {
     return this.#call('sync', state);
   }
@@ -101,7 +109,7 @@ class ThreadedLease implements SqliteLease {
     this.#links.clear();
   }
 
-  async #reading<T>(method: 'read' | 'readClaim', state: StateContract): Promise<Evidence<T>> {
+  async #reading<T>(method: 'read' | 'readClaim' | 'look', state: StateContract): Promise<Evidence<T>> {
     const link = await this.#linkOf(state.root);
     const silent = unknown(`the disk of ${state.root} has not answered for ${READ_LIMIT_MS} ms`);
     if (link.overdue) return silent;

@@ -9,6 +9,7 @@ import { messageOf } from '../errors.ts';
 import { pinDirectory, SIDE_FILES } from '../no-follow.ts';
 import { syncDirectory, writeOwnerClaim } from './claim-file.ts';
 import { LEASE_FILE, OWN_FILES } from './lease-carriers.ts';
+import { forgetStores } from './marker-file.ts';
 
 /*
  * How a state is replaced. Every step is one rename inside the state root.
@@ -92,6 +93,7 @@ function finish(state: StateContract, request: FinishRequest, after?: AfterRenam
     }
     rename(inWork('id'), join(root, RESTORED));
   }
+  forgetStores(root);
   rename(join(root, RESTORING), join(root, INCOMING));
 }
 

@@ -17,7 +17,7 @@ const fileState = (yard: Yard, ...stores: readonly StateStore[]): StateContract 
   fence: 'tree-empty',
 });
 
-const parts = ['.idunn-lease', '.idunn-lease-shm', '.idunn-lease-wal'];
+const parts = ['.idunn-lease', '.idunn-lease-shm', '.idunn-lease-wal', '.idunn-state.json'];
 
 test('a lease file lies beside the claim; nothing of the program’s own is made, opened or written', async (t) => {
   const yard = new Yard(t);

@@ -1,5 +1,14 @@
 import { dirname, join } from 'node:path';
-import type { LeasePort, LeaseRow, LeaseRows, OwnerClaim, SwapAnswer, SwapRequest } from '@idunn/authority';
+import type {
+  LeasePort,
+  LeaseRow,
+  LeaseRows,
+  Marking,
+  OwnerClaim,
+  StateSight,
+  SwapAnswer,
+  SwapRequest,
+} from '@idunn/authority';
 import {
   absent,
   type Clock,
@@ -26,6 +35,7 @@ import { type ExchangeRequest, exchange, type FinishRequest, finishExchange, isT
 import { inspectState } from './inspect-state.ts';
 import { formerCarriers, leaseCarriers } from './lease-carriers.ts';
 import { placeOf, type SwapPosition } from './place.ts';
+import { markState, StateLooks } from './state-marks.ts';
 import { isBusy, type LeaseConnection, type NextRow } from './store-connection.ts';
 import { createStoreFile, inspectRoot, type Owner } from './store-file.ts';
 import { WarmConnections } from './warm-connections.ts';
@@ -61,6 +71,7 @@ export class LeaseStores implements LeasePort {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
   readonly #warm = new WarmConnections();
+  readonly #looks = new StateLooks();
   /** State roots that were released, and not prepared or swapped since. */
   readonly #released = new Set<string>();
 
@@ -87,6 +98,8 @@ export class LeaseStores implements LeasePort {
         if (!row.ok) return row;
         rows[store.id] = row.value;
       }
+      // On a full disk the program still starts, and a later look writes the marker.
+      markState(state, 'update');
       return ok(await this.#takeOver(state, rows));
     });
   }
@@ -156,6 +169,14 @@ export class LeaseStores implements LeasePort {
       );
       return ok(Object.fromEntries(rows.map((row, index) => [stores[index]?.id, row])));
     });
+  }
+
+  async look(state: StateContract): Promise<Evidence<StateSight>> {
+    return this.#looks.look(state);
+  }
+
+  async mark(state: StateContract, marking: Marking): Promise<Outcome<string>> {
+    return markState(state, marking);
   }
 
   async sync(state: StateContract): Promise<Outcome<'durable'>> {

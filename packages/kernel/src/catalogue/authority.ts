@@ -180,6 +180,14 @@ export const authorityErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'state-gone': {
+    reason: 'The state root does not hold the state that the target had, or one of its stores is gone.',
+    remedy:
+      'Attach its disk, or put its files back; the service then comes back by itself. Or run idunn restore. Or give ' +
+      'that data up with idunn up TARGET --new-state.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'claim-unreadable': {
     reason: 'The owner claim beside the state could not be read.',
     remedy: 'Run idunn doctor to check the state root.',

@@ -3,7 +3,7 @@ import type { Digest } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
 import type { CallRows, CallSubject } from './row.ts';
-import { byName, count, done, evidence, notKnown, object, outcome, state, text, typed } from './words.ts';
+import { byName, count, done, evidence, list, notKnown, object, outcome, state, text, typed } from './words.ts';
 
 const about = (asked: StateContract): CallSubject => ({ state: asked });
 const position = { epoch: count, activation: text.nullable() };
@@ -18,6 +18,18 @@ const claim = object({
   stateId: text,
   highestEpoch: count,
 });
+
+const stateId = text.regex(/^[\w-]{1,64}$/);
+const sight = object({
+  id: stateId.nullable(),
+  owner: text.nullable(),
+  epoch: count.nullable(),
+  hasStores: z.boolean(),
+  lacks: list(text),
+  places: byName(text),
+  isOutdated: z.boolean(),
+});
+const marking = z.enum(['update', 'accept', 'anew']);
 
 export const lease: CallRows<LeasePort> = {
   prepare: { args: z.tuple([state]), answer: outcome(rows), about, turn: 'holds' },
@@ -35,6 +47,8 @@ export const lease: CallRows<LeasePort> = {
     turn: 'holds',
   },
   adopt: { args: z.tuple([state, count]), answer: outcome(rows), about, turn: 'holds', optional: true },
+  look: { args: z.tuple([state]), answer: evidence(sight), about, optional: true },
+  mark: { args: z.tuple([state, marking]), answer: outcome(stateId), about, turn: 'waits', optional: true },
   sync: { args: z.tuple([state]), answer: done('durable'), about, turn: 'waits' },
   readClaim: { args: z.tuple([state]), answer: evidence(claim), about, turn: 'waits' },
   writeClaim: { args: z.tuple([state, claim, claim.nullable()]), answer: done('written'), about, turn: 'holds' },

@@ -29,6 +29,7 @@ import { paged } from './paged.ts';
 import { preconditions } from './preconditions.ts';
 import { related } from './related.ts';
 import { restored } from './restored.ts';
+import { sameState } from './same-state.ts';
 import { sealed } from './sealed.ts';
 import { silence } from './silence.ts';
 import { stages } from './stages.ts';
@@ -40,6 +41,7 @@ const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-
 export const check = (judged: Judged): readonly Violation[] => [
   ...oneWriter(judged.world),
   ...oneState(judged.world),
+  ...sameState(judged.world),
   ...restored(judged.world),
   ...sealed(judged.world),
   ...twoAuthorities(judged),

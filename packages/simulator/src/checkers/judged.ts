@@ -18,6 +18,7 @@ export type Checked =
   | 'I12'
   | 'I13'
   | 'I14'
+  | 'I15'
   | 'R1'
   | 'apart'
   | 'replicas'

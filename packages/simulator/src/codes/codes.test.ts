@@ -37,6 +37,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'region-trouble': 'the daemon reports it; moves.test.ts reaches it',
   'service-elsewhere': 'these courses have no region; moves.test.ts reaches it',
   'service-moving': 'these courses have no region; moves.test.ts reaches it',
+  'state-gone': 'no disk of these courses is detached; state-gone.test.ts reaches it',
   'store-missing': 'the answer to an arrival without its data; the contract of the lease port reaches it',
   'backup-damaged': 'the answer to a restore; restore.test.ts reaches it',
   'backup-failed': 'the daemon reports it; the simulated world schedules no backups',

@@ -96,7 +96,7 @@ test('a new machine under a destroyed name does not begin with an empty state', 
   network.removed = null;
   sim.crash('to meet the new machine');
   await sim.pass(2_000);
-  assert.deepEqual([await run('up'), living()], ['machine-changed', []]);
+  assert.deepEqual([await run('up'), living()], ['state-gone', []]);
   sim.world.states.set('app', kept);
   assert.deepEqual([await run('up'), living()], ['admitted', ['raven']]);
 });

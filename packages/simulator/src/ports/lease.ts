@@ -6,7 +6,7 @@ import type { Process } from '../world/process.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { StateRoot, World } from '../world/world.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
+import { type Life, silence } from './life.ts';
 
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
@@ -70,6 +70,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
             const row = { stateId, epoch: 0, activation: null, release: null, stateSchema: schema, nonce: null };
             placeOf(state).set(id, row);
           }
+          rootOf(state).id ??= world.freshStateId();
           takeOver(state);
           return ok(rowsOf(state));
         },
@@ -165,6 +166,21 @@ export function fakeLease(world: World, life: Life): LeasePort {
         }
         world.moved(targetOf(state), 'adopted');
         return ok(rowsOf(state));
+      }),
+    // It throws no dice, so that the rounds of the watch leave the course of a seed alone.
+    async look(state) {
+      if (!life.alive) return silence();
+      const { id = null, claim, rows, file, lacks = false } = rootOf(state);
+      const owner = claim && `${claim.fleet}/${claim.target}`;
+      const stores = { hasStores: rows.size + file.size > 0, lacks: lacks ? ['a simulated store is missing'] : [] };
+      return seen({ id, owner, epoch: claim?.highestEpoch ?? null, ...stores, places: {}, isOutdated: id === null });
+    },
+    mark: (state, marking) =>
+      life.effect('mark-state', (): Outcome<string> => {
+        const root = rootOf(state);
+        if (marking !== 'update') delete root.lacks;
+        root.id ??= world.freshStateId();
+        return ok(root.id);
       }),
     sync: () => life.effect('sync', (): Outcome<'durable'> => ok('durable'), { lies: { denied } }),
     readClaim: (state) =>

@@ -37,8 +37,8 @@ export function fakeRestore(world: World, life: Life): RestorePort {
         root.claim = claim;
         root.restore = { id, isWhole: false };
         root[state.lease].clear();
-        world.ledger.note({ kind: 'claimed', root: target, fleet });
         world.ledger.note({ kind: 'exchange', target, isWhole: false });
+        world.ledger.note({ kind: 'claimed', root: target, fleet });
       });
       for (const store of storesOf(state)) {
         await step('place-store', () => {

@@ -109,6 +109,8 @@ export type Deed =
       readonly code: string | null;
       readonly living: readonly string[];
     }
+  /** A target's own state has left its root, or is back. */
+  | { readonly kind: 'disk'; readonly target: string; readonly isAway: boolean }
   | { readonly kind: 'reboot' }
   /** The network to another machine was cut, or joined. */
   | { readonly kind: 'link'; readonly machine: string; readonly up: boolean }

@@ -16,6 +16,10 @@ export interface StateRoot {
   /** Beside the claim, for a program that compares nothing. */
   readonly file: Map<string, LeaseRow>;
   claim: OwnerClaim | null;
+  /** Of its marker. */
+  id?: string;
+  /** A store that had content is gone. */
+  lacks?: boolean;
   /** Where somebody has copied it. */
   machine?: string;
   /** The last restore that has begun to exchange the stores. */
@@ -78,6 +82,7 @@ export class World {
   readonly setAside = new Map<string, readonly string[]>();
   readonly revocations = new Map<string, ReleaseRecord>();
   readonly collected: (readonly string[])[] = [];
+  #markers = 0;
   readonly states = new Map<string, StateRoot>();
   /** The migration driver's book, by grant. `bootId`: it was spent in that boot. */
   readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
@@ -135,6 +140,23 @@ export class World {
     this.dice = dice;
     this.pace = new Pace(time);
     this.ledger = new Ledger(time, this.pace);
+  }
+
+  /** Puts something else in the place of a target's state. Answers what brings the state back. */
+  detach(target: string, instead: StateRoot = { rows: new Map(), file: new Map(), claim: null }): () => void {
+    const own = this.stateOf(target);
+    this.states.set(target, instead);
+    this.ledger.note({ kind: 'disk', target, isAway: true });
+    return () => {
+      this.states.set(target, own);
+      this.ledger.note({ kind: 'disk', target, isAway: false });
+    };
+  }
+
+  /** A new id for a state's marker. */
+  freshStateId(): string {
+    this.#markers += 1;
+    return `state-${this.#markers}`;
   }
 
   stateOf(target: string): StateRoot {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { absent, seen } from '@idunn/kernel';
-import { CANDIDATE, CLAIM, laterBy, NEW, transaction } from '../../testing/samples.ts';
+import { CANDIDATE, laterBy, NEW, transaction } from '../../testing/samples.ts';
 import { follow, refusedWith, written } from '../testing/follow.ts';
 
 const { subject } = NEW;
@@ -22,14 +21,4 @@ test('an Expected that is not acknowledged in time aborts the deployment, which 
   const answers = refusedWith({ kind: 'publish-expected', subject }, 'observer-unreachable');
   const { state } = written(publishing, { answers, now: laterBy(NEW.plan.deadlines.startMs) });
   assert.partialDeepStrictEqual(state, { phase: 'aborting', subject, why: { code: 'observer-unreachable' } });
-});
-
-test('F20: after a boot nothing is made in a state root that lost claim and rows, as a bare mount point has', () => {
-  const issued = { phase: 'activation-issued', subject, launch: { step: 'issued', id: 'act-fresh' } } as const;
-  const rebooted = transaction(issued, { request: { kind: 'continuity', cause: 'rebooted' } });
-  const minted = { mint: CANDIDATE.document };
-  const { asked, decision } = follow(rebooted, { claim: absent, rows: absent }, minted);
-  assert.deepEqual([asked, decision.kind], [[], 'wait']);
-  assert.equal(follow(rebooted, { claim: seen(CLAIM), rows: absent }, minted).asked[0], 'prepare-lease');
-  assert.equal(follow(transaction(issued), { claim: absent, rows: absent }, minted).asked[0], 'prepare-lease');
 });

@@ -1,5 +1,5 @@
 import type { Deployable } from '../../records/replica.ts';
-import { isAfterBoot, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
+import { type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { passPromotionGate, passStartGate } from '../checks/graph.ts';
 import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
@@ -8,12 +8,13 @@ import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
 import { passStages } from '../rollout/stages.ts';
-import { deadlineMs, isPast, nextLookMs, overdue, overdueIn } from '../steps/deadline.ts';
-import { type Decision, enter, type Persist, wait } from '../steps/decision.ts';
+import { acceptState } from '../state/steps.ts';
+import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
+import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, type Steps, together } from '../steps/steps.ts';
-import { type CandidateContext, candidateContext, managerAway } from './intent.ts';
+import { attempt, type Fallible, fail, together } from '../steps/steps.ts';
+import { candidateContext, managerAway } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
 import { prepareStop, stopsFirst, TRIAL } from './stopping.ts';
 
@@ -34,7 +35,9 @@ export function* publishExpected(
   const { request } = tx;
   const adopted = request.kind === 'arrive' ? adoptState(tx, e, request, untilMs) : adoptIfMoved(e, subject);
   const [, highestEpoch] = yield* together([published, adopted]);
-  return { ...issue(tx, e, subject), ...(highestEpoch === e.target.highestEpoch ? {} : { target: { highestEpoch } }) };
+  if (highestEpoch === e.target.highestEpoch) return issue(tx, e, subject);
+  const known = yield* acceptState(e, plan, untilMs);
+  return { ...issue(tx, e, subject), target: { highestEpoch, ...known } };
 }
 
 /** Issues an activation. Its id is durable before anything is minted under it (I6). */
@@ -66,7 +69,6 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
     }
   }
   if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
-  if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
   if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
@@ -78,18 +80,6 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const ranScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
   const script = ranScript ? { foreignMs: ownStartMs(tx, e) } : {};
   return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : script);
-}
-
-/**
- * After a boot, a state root with neither claim nor rows is taken for the mount point of a disk that comes late. A
- * program that started on it would serve an empty state, and the mount would hide its writes (F20).
- */
-function* awaitDisk(at: CandidateContext): Steps {
-  const { tx, e, plan } = at;
-  if (plan.state === null || !isAfterBoot(tx) || e.claim.kind !== 'absent' || e.rows.kind !== 'absent') return;
-  const remedy = `mount its disk; to begin with an empty state, run idunn down ${tx.target} and idunn up ${tx.target}`;
-  const what = `its state, which is not in ${plan.state.root}`;
-  yield wait(what, remedy, { untilMs: at.untilMs, wakeAtMs: nextLookMs(e) });
 }
 
 function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {

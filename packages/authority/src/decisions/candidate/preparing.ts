@@ -27,6 +27,7 @@ import { forecast, planMigration, rehearseMigration } from '../migration/prepari
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
+import { asksForNewState, beginNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
@@ -61,6 +62,7 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   const { plan, fetchMs, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
+  yield* beginNewState(tx, e, plan);
   const { digest, extra } = planRecord(tx, plan);
   const waits = (explicitWaits ?? e.target.explicitWaits) && { explicitWaits: explicitWaits ?? [] };
   const target = waits && { target: { ...moved(e, plan).target, ...waits } };
@@ -101,7 +103,7 @@ export function* checkedPlan(
   yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
   // A restart on data of another schema may be waiting for this very deployment to migrate it.
-  if (isAdmitted && otherSecrets !== true && foreignRow(e, plan) === undefined)
+  if (isAdmitted && otherSecrets !== true && !asksForNewState(tx) && foreignRow(e, plan) === undefined)
     yield* endIfUnchanged(tx, e, admitted, untilMs);
   yield* failOn(whyNotBeside(tx, e, plan));
   const claim = judgeClaim(tx, e, plan);

@@ -12,6 +12,7 @@ import { withAdmission } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { withEarlierSchemas } from '../migration/cut.ts';
 import { isRestart } from '../operator/freeze.ts';
+import { knownAtAdmission } from '../state/steps.ts';
 import { type Decision, type Entered, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { Confirmation } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
@@ -89,7 +90,14 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
     { phase: 'draining', admitted: replica, leaving },
     {
       entered: [{ phase: 'fence-cleared' }, { phase: 'draining', ...note }],
-      target: { admitted, stranded: null, takenBy: null, ...withAdmission(e, admitted), ...earlier },
+      target: {
+        admitted,
+        stranded: null,
+        takenBy: null,
+        ...withAdmission(e, admitted),
+        ...earlier,
+        ...knownAtAdmission(h),
+      },
       extra: proofOf(tx, e, handover, replica),
       leaves: 'detach',
       ...(warnings && { warnings }),

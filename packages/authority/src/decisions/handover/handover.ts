@@ -1,6 +1,7 @@
 import { checkPermit } from '../life/gate.ts';
 import { recordProven } from '../migration/migrating.ts';
 import { giveWayIfStuck } from '../recovery/supersede.ts';
+import { endIfStateWent } from '../state/steps.ts';
 import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { decideBy, type Fallible, inPhase } from '../steps/steps.ts';
@@ -19,6 +20,7 @@ import { recover, runSuccessor } from './successor.ts';
  */
 function* handOver(h: HandoverContext): Fallible<Decision> {
   yield* checkPermit(h);
+  yield* endIfStateWent(h);
   yield* checkLeaseRow(h);
   yield* checkDeadline(h);
   yield* runSuccessor(h);

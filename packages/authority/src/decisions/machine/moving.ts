@@ -26,7 +26,7 @@ export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence)
 /** The plan must be for the machine that was read, and a state that lies on another one is not silently replaced. */
 export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   const { boundTo, target, claim, rows } = e;
-  if (boundTo === undefined) return whyStateGone(e, plan);
+  if (boundTo === undefined) return null;
   const { target: name, machine } = target;
   if (plan.machine !== boundTo || isStaticPlan(plan)) {
     const remedy = `Run idunn up ${name} again. To make it a static release, run idunn remove ${name} first.`;
@@ -40,16 +40,6 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   const has = claim.kind === 'seen' ? 'an older one' : 'none';
   const reason = `The state of ${name} is on ${machine}, and ${plan.state.root} on ${boundTo} has ${has}.`;
   const remedy = `Copy the whole state there. To go on with what is there, run idunn remove ${name} first.`;
-  return refusal('machine-changed', reason, { remedy });
-}
-
-/** A new machine may have joined under a destroyed one's name. It does not silently begin with an empty state. */
-function whyStateGone({ machine, target, claim }: DeployEvidence, plan: AnyPlan): Refusal | null {
-  const hadState = (target.down?.last ?? null) !== null && target.highestEpoch > 0;
-  if (machine === undefined || isStaticPlan(plan) || plan.state === null) return null;
-  if (!hadState || claim.kind !== 'absent') return null;
-  const reason = `${target.target} had a state, and ${plan.state.root} on ${machine.name} has none.`;
-  const remedy = `Copy the whole state there. To begin with an empty one, run idunn remove ${target.target} first.`;
   return refusal('machine-changed', reason, { remedy });
 }
 

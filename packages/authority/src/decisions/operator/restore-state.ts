@@ -8,6 +8,7 @@ import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
 import { unpublish } from '../recovery/clearing.ts';
+import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
@@ -104,6 +105,7 @@ export function* replaceState(
   // Continuity restarts it without a back-off: it was stopped on purpose, and a bad state may be why it kept dying.
   const target = { restoredAt: e.now };
   if (outcome.ok) {
+    const known = yield* acceptState(e, planOf(e, plan));
     const dropped = yield* dropMigrated(e, plan);
     const duty = onDuty({ ...e.target, ...dropped });
     const { keptIn } = outcome.value;
@@ -113,7 +115,7 @@ export function* replaceState(
     return conclude({ phase: 'complete' }, 'done', resultAbout(duty, null), {
       entered,
       extra,
-      target: { ...target, ...dropped },
+      target: { ...target, ...dropped, ...known },
       cut: null,
     });
   }

@@ -1,12 +1,20 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { AddedFiles, BuildChoices, ContractComparison, Plan, ReleaseCheck, SealedRelease } from '@idunn/release';
+import type {
+  AddedFiles,
+  BuildChoices,
+  ContractComparison,
+  Plan,
+  ReleaseCheck,
+  SealedRelease,
+  StateContract,
+} from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
-import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
+import type { LeaseRows, Marking, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { MigrationBackup, MigrationEnd, MigrationGrant } from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
@@ -89,6 +97,8 @@ export interface EffectShapes extends SiteEffectShapes {
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
   'adopt-lease': { asks: { plan: Digest; epoch: number }; answers: LeaseRows };
+  /** Answers the id of the state that lies in the root. */
+  'mark-state': { asks: { state: StateContract; marking: Marking }; answers: string | null };
   announce: { asks: { plan: Digest; release: Digest }; answers: { stamp: number } };
   /** `ahead`: of a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
@@ -227,6 +237,7 @@ export function effectKey(effect: Effect): string {
     case 'replace-state':
     case 'prepare-lease':
     case 'adopt-lease':
+    case 'mark-state':
     case 'announce':
     case 'release-route':
     case 'hold-route':

@@ -1,4 +1,4 @@
-import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
+import { type Digest, type Evidence, type Moment, type Outcome, type Refusal, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { NamedPolicy, Plan, SealedRelease } from '@idunn/release';
 import type { GraphEvidence } from '../../model/graph-evidence.ts';
@@ -68,6 +68,13 @@ export interface RolloutEvidence {
   readonly stop?: Pick<TransactionRecord, 'id' | 'actor' | 'request'> | undefined;
 }
 
+export interface StateEvidence {
+  /** Of the state that was seen in its place; `null` if none was. */
+  readonly id: string | null;
+  /** Why what was seen is not the state that the target had. */
+  readonly gone: Refusal | null;
+}
+
 /** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
 export interface CommonEvidence {
   readonly now: Moment;
@@ -106,6 +113,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly standing: readonly VerdictStatus[];
   readonly claim: Evidence<OwnerClaim>;
   readonly consent: TakeoverRecord | null;
+  /** The last look at the state root of the plan at hand; absent without a state. */
+  readonly state?: StateEvidence;
   /** Read in `scaling` and `stopping`, where the target may have further replicas. */
   readonly replicas?: readonly FurtherReplica[];
   readonly site?: SiteEvidence;

@@ -15,6 +15,8 @@ export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'without
     readClaim: (state) => lease.readClaim(state),
     writeClaim: (state, claim, over) => lease.writeClaim(state, claim, over),
     ...(lease.adopt === undefined ? {} : { adopt: lease.adopt.bind(lease) }),
+    ...(lease.look === undefined ? {} : { look: lease.look.bind(lease) }),
+    ...(lease.mark === undefined ? {} : { mark: lease.mark.bind(lease) }),
     async swap(state, request) {
       const holder = request.from.activation;
       if (holder === null) return lease.swap(state, request);

@@ -1,0 +1,74 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { HomeStanding } from '../../ports/home-port.ts';
+import type { StateSight } from '../../ports/lease-port.ts';
+import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
+import { leastEpoch } from '../region/home.ts';
+
+export interface StateFacts {
+  readonly target: TargetRecord;
+  readonly home: HomeStanding | undefined;
+  readonly root: string;
+  /** `null`: the root is missing. */
+  readonly sight: StateSight | null;
+  /** The driver reads markers. An agent of an earlier version does not. */
+  readonly readsMarker: boolean;
+  /** Where the state was when the program that runs now was first seen on it. */
+  readonly heldAt?: StateSight['places'] | undefined;
+  /** The owner that the claim must name where no id is known. A start leaves that to `judgeClaim`. */
+  readonly owner?: string | undefined;
+}
+
+/** A first deployment that failed has served nobody, so its state may be thrown away. */
+export const hadState = (target: TargetRecord): boolean =>
+  target.state !== undefined || (target.highestEpoch > 0 && lastServed(target) !== null);
+
+/** The region has put data in place under a new stamp, and no program has taken it over yet. */
+export const isDelivered = ({ target, home }: Pick<StateFacts, 'target' | 'home'>): boolean =>
+  onDuty(target) === null && leastEpoch(home) > target.highestEpoch;
+
+/** Why the root does not hold the state that the target had; `null` if it does, or the target had none (I15). */
+export function whyStateGone(facts: StateFacts): Refusal | null {
+  const { target, root, sight, heldAt = {} } = facts;
+  if (!hadState(target)) return null;
+  if (sight === null) return gone(target, `${root} does not exist`);
+  // A region's copies carry no marker. The region has checked what it delivered.
+  if (sight.hasStores && isDelivered(facts)) return null;
+  const other = whatElse(facts, sight);
+  if (other !== null) return gone(target, `${root} ${other}`);
+  if (sight.epoch !== null && sight.epoch < (target.state?.epoch ?? 0)) {
+    return gone(target, `${root} holds an earlier copy of it, from before ${target.target} last started`);
+  }
+  if (sight.lacks.length > 0) return gone(target, sight.lacks.join(', and '));
+  const moved = Object.keys(heldAt).find((path) => (sight.places[path] ?? heldAt[path]) !== heldAt[path]);
+  return moved === undefined ? null : replaced(target.target, moved === '.' ? root : `${root}/${moved}`);
+}
+
+/** What the root holds instead; `null` if it is the known state. Records without an id go by the owner claim. */
+function whatElse({ target: { state }, readsMarker, owner }: StateFacts, sight: StateSight): string | null {
+  if (state?.id === null) return null;
+  if (state !== undefined && readsMarker) {
+    if (sight.id === state.id) return null;
+    const whose = sight.owner === null ? '' : ` of ${sight.owner}`;
+    const found = sight.id === null ? unmarked(sight) : `holds another state, ${sight.id}${whose}`;
+    return `${found}, where ${state.id} was expected`;
+  }
+  if (sight.owner === null) return `${unmarked(sight)}, where the state with its owner claim was expected`;
+  return owner === undefined || owner === sight.owner ? null : `holds the state of ${sight.owner}, not of ${owner}`;
+}
+
+const unmarked = ({ hasStores }: StateSight): string =>
+  hasStores ? 'holds stores without Idunn’s hidden files (.idunn-*)' : 'holds no state';
+
+const gone = ({ target }: TargetRecord, because: string): Refusal =>
+  refusal('state-gone', `The state of ${target} is gone: ${because}.`, {
+    remedy:
+      `Attach its disk, or put its files back. Or run idunn restore ${target} --from BACKUP. ` +
+      `Or give that data up with idunn up ${target} --new-state.`,
+  });
+
+const replaced = (target: string, path: string): Refusal =>
+  refusal('state-gone', `${path} is another directory than the one in which ${target} runs and writes.`, {
+    remedy:
+      'Put the first one back. To go on with the copy, without what was written since it was made, run ' +
+      `idunn down ${target} and idunn up ${target}.`,
+  });

@@ -1,0 +1,84 @@
+import type { Plan } from '@idunn/release';
+import { requesterIn } from '../../records/requester.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { HandoverContext } from '../handover/progress.ts';
+import { endProcess } from '../recovery/clearing.ts';
+import { giveUp } from '../recovery/failing.ts';
+import { type Decision, persist } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { attempt, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
+
+type Known = Pick<TargetRecord, 'state'>;
+
+const MARKER = 'the marker in the state root';
+const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
+const BEFORE_HANDOVER: ReadonlySet<string> = new Set([
+  'planned',
+  'materialized',
+  'sealed',
+  'expected-published',
+  'activation-issued',
+  'candidate-started',
+  'activation-observed',
+  'warming',
+]);
+
+export const asksForNewState = ({ request }: TransactionRecord): boolean =>
+  request.kind === 'up' && request.newState === true;
+
+/** An operator's command that would start a program, and has not touched the incumbent yet. */
+export const isAboutToStart = ({ request, state }: TransactionRecord): boolean =>
+  STARTING.has(request.kind) && BEFORE_HANDOVER.has(state.phase);
+
+/** A command ends at once when the state is gone. Everything else waits, because the engine refuses its effects. */
+export function withoutState(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+  const gone = e.state?.gone ?? null;
+  if (gone === null || !isAboutToStart(tx)) return null;
+  // A move to another machine has a refusal of its own.
+  const isLeftToPlanning = tx.state.phase === 'planned' && (asksForNewState(tx) || e.boundTo !== undefined);
+  return isLeftToPlanning ? null : giveUp(tx, e, gone);
+}
+
+/** `--new-state`: whatever the root holds becomes the target's state. Nothing in it is deleted. */
+export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state }: Plan): Fallible {
+  if (state === null || !asksForNewState(tx) || e.target.state?.begun?.transaction === tx.id) return;
+  const effect = { kind: 'mark-state', state, marking: 'anew' } as const;
+  const id = yield* attempt(e, effect, { what: MARKER, untilMs: null, failFast: true });
+  const begun = { transaction: tx.id, ...requesterIn(tx), at: e.now };
+  const warnings = [`${tx.actor} began a new state with what ${state.root} holds now. No store in it was deleted.`];
+  yield persist(tx.state, { target: { state: { id, begun } }, warnings });
+}
+
+/** After a restore or a region has put data in place, that is the known state. */
+export function* acceptState(e: DeployEvidence, { state }: Plan, untilMs: number | null = null): Steps<Known> {
+  if (state === null || e.state === undefined) return {};
+  const id = yield* retryForever(e, { kind: 'mark-state', state, marking: 'accept' }, { what: MARKER, untilMs });
+  return id === e.target.state?.id ? {} : { state: { id } };
+}
+
+/** The first admission records which state it is, and each later one how far that has come. */
+export function knownAtAdmission({
+  tx: { request },
+  e: { target, state },
+  handover: { origin },
+}: HandoverContext): Known {
+  const id = target.state?.id ?? state?.id ?? null;
+  if (id === null) return {};
+  // Before its intent, a handover writes a claim above the row that it found. That of a stranded replica writes none.
+  const hasClaimed = origin !== null && !(request.kind === 'continuity' && request.cause === 'stranded');
+  return { state: { ...target.state, id, ...(hasClaimed && { epoch: origin.epoch + 1 }) } };
+}
+
+/**
+ * An unmodified program opens its stores some time after its grant. If the state went meanwhile, it may have made empty
+ * ones, and would keep them when the disk is back. So it is ended, and launched again later.
+ */
+export function* endIfStateWent({ e, plan, handover }: HandoverContext): Steps {
+  const { launch } = handover.successor;
+  if ((e.state?.gone ?? null) === null || plan.state?.lease !== 'file' || launch.step !== 'current') return;
+  const isGranted = Object.values(e.answers).some(
+    ({ effect, outcome }) => effect.kind === 'grant' && effect.grant.activation === launch.id && outcome.ok,
+  );
+  if (isGranted) yield* endProcess(e, launch, plan, { wholeTree: true });
+}

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { StateSight } from '@idunn/authority';
+import type { StateContract } from '@idunn/release';
+import { markState, StateLooks } from './state-marks.ts';
+
+const NO_MOUNT = spawnSync('unshare', ['--mount', 'true']).status === 0 ? false : 'it needs the right to mount';
+
+/** A marked state with a database and one upload. */
+function marked(t: TestContext) {
+  const work = mkdtempSync(join(tmpdir(), 'idunn marks '));
+  const root = join(work, 'state');
+  const [database, uploads] = [join(root, 'app.db'), join(root, 'uploads')];
+  t.after(() => {
+    spawnSync('umount', [uploads]);
+    rmSync(work, { recursive: true });
+  });
+  const stores = [
+    { id: 'db', kind: 'sqlite', path: 'app.db' },
+    { id: 'uploads', kind: 'files', path: 'uploads' },
+  ] as const;
+  const state: StateContract = {
+    stateId: 'app',
+    schema: 'v1',
+    accepts: ['v1'],
+    root,
+    stores,
+    lease: 'file',
+    fence: 'tree-empty',
+  };
+  mkdirSync(uploads, { recursive: true });
+  writeFileSync(database, 'rows');
+  writeFileSync(join(uploads, 'a'), 'a');
+  const looks = new StateLooks();
+  const look = (changes: Partial<StateContract> = {}): StateSight => {
+    const found = looks.look({ ...state, ...changes });
+    assert.ok(found.kind === 'seen');
+    return found.value;
+  };
+  assert.ok(markState(state, 'update').ok);
+  // From the second look on, the sight is remembered.
+  look();
+  return { work, state, database, uploads, look, first: look() };
+}
+
+test('a state that is copied whole is the same state in another place', (t) => {
+  const { work, state, look, first } = marked(t);
+  const root = join(work, 'bigger');
+  cpSync(state.root, root, { recursive: true });
+  const { id, lacks, places } = look({ root });
+  assert.deepEqual([id, lacks], [first.id, []]);
+  assert.notEqual(places['.'], first.places['.']);
+  assert.notEqual(marked(t).first.id, first.id);
+});
+
+test('a store that is deleted or cut to nothing stays gone until that is accepted', (t) => {
+  const { state, database, uploads, look, first } = marked(t);
+  truncateSync(database);
+  rmSync(uploads, { recursive: true });
+  markState(state, 'update');
+  assert.deepEqual(look().lacks, [`${database} is an empty file, and had content`, `${uploads} is missing`]);
+  assert.deepEqual(markState(state, 'accept'), { ok: true, value: first.id });
+  assert.deepEqual(look().lacks, []);
+});
+
+test('a program may delete its uploads, and a recipe may add or drop a store', (t) => {
+  const { state, database, uploads, look } = marked(t);
+  rmSync(uploads, { recursive: true });
+  mkdirSync(uploads);
+  assert.deepEqual(look({ stores: [...state.stores, { id: 'new', kind: 'sqlite', path: 'new.db' }] }).lacks, []);
+  rmSync(database);
+  assert.deepEqual(look({ stores: state.stores.slice(1) }).lacks, []);
+});
+
+test('a store is gone when a mount takes its files, and not when they moved to that disk', { skip: NO_MOUNT }, (t) => {
+  const { work, state, uploads, look } = marked(t);
+  const disk = join(work, 'disk');
+  mkdirSync(disk);
+  rmSync(join(uploads, 'a'));
+  execFileSync('mount', ['--bind', disk, uploads]);
+  assert.match(look().lacks.join(), /has another disk mounted on it/);
+  writeFileSync(join(disk, 'a'), 'a');
+  assert.deepEqual(look().lacks, []);
+  markState(state, 'update');
+  execFileSync('umount', [uploads]);
+  writeFileSync(join(uploads, 'written since'), 'b');
+  assert.match(look().lacks.join(), /was a mount point and is none now/);
+});
+
+test('only a new state makes a missing root', (t) => {
+  const { work, state } = marked(t);
+  const elsewhere = { ...state, root: join(work, 'disk', 'app') };
+  assert.equal(markState(elsewhere, 'accept').ok, false);
+  assert.equal(new StateLooks().look(elsewhere).kind, 'absent');
+  assert.ok(markState(elsewhere, 'anew').ok);
+  assert.deepEqual([statSync(join(work, 'disk')).mode & 0o777, statSync(elsewhere.root).mode & 0o777], [0o711, 0o700]);
+});
