@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
@@ -155,6 +155,19 @@ test('backups and restores of real services', async (t) => {
     assert.deepEqual(await json(otherUrl, '/two', {}), { rows: ['one', 'two'], files: ['one', 'two'] });
     await restore(other, 'notes', taken.file);
     assert.deepEqual(await json(otherUrl, '/three', {}), { rows: ['one', 'three'], files: ['one', 'three'] });
+  });
+
+  await t.test('a running server’s files are not called verified, and a link out of a store is named', async () => {
+    const uploads = join(fleet.work, 'notes/uploads');
+    for (const name of ['PG_VERSION', 'postmaster.pid']) await writeFile(join(uploads, name), '17');
+    await symlink('/mnt/photos', join(uploads, 'photos'));
+    const taken = await backUp(fleet, 'notes');
+    assert.deepEqual([taken.unverified, taken.flaws.length], [true, 2]);
+    const { out } = await fleet.idunn('backup', 'notes', '--verify', taken.file);
+    assert.match(out, /^unchanged, but may not be consistent:.*pg_dump.*photos.*link out of the stores/s);
+    assert.match(await restore(fleet, 'notes', taken.file), /may not be consistent/);
+    assert.equal((await fleet.idunn('down', 'notes')).code, 0);
+    assert.equal((await backUp(fleet, 'notes')).unverified, undefined);
   });
 
   await t.test(

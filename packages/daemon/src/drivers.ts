@@ -314,6 +314,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     lease,
     directoryOf: (target) =>
       backupDirectory(backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding)),
+    checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
     timers,
     log: (text) => ground.log.warn({ part: 'backups' }, text),
   });

@@ -292,7 +292,10 @@ async function restore(
     if (made?.ok === false) return made;
   }
   return effect.kind === 'verify-backup'
-    ? machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal)
+    ? machine.restore.verify(
+        { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true },
+        signal,
+      )
     : machine.restore.replace({ ...effect.request, plan }, signal);
 }
 

@@ -9,6 +9,8 @@ export interface RestoreRequest {
   readonly plan: Plan;
   /** An absolute path on the target's machine. */
   readonly file: string;
+  /** The plan's release is to start on the restored state, so its secrets must be readable. */
+  readonly restarts?: boolean;
 }
 
 /** What a backup that passed every check says of itself. */

@@ -79,6 +79,9 @@ export class BackupKeeper {
     const went = await this.#engine?.whyStateGone(target, state);
     if (went) return unlink(file).then(() => refused(went));
     const { bytes, manifest } = taken.value;
+    // Nobody reads the answer to a scheduled backup.
+    const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
+    if (findings.length > 0) this.#ground.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
     await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
     return taken;
   }

@@ -10,7 +10,7 @@ import { Scratch } from './scratch.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
-export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf'> {
+export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf' | 'checkSecrets'> {
   /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
@@ -35,16 +35,11 @@ export interface BackupDriver extends RestorePort {
 }
 
 /** Makes the driver, which first removes what a dead daemon left unfinished. */
-export function createBackupDriver({
-  scratch: root,
-  lease,
-  directoryOf,
-  timers,
-  log,
-}: BackupDriverOptions): BackupDriver {
+export function createBackupDriver({ scratch: root, timers, log, ...means }: BackupDriverOptions): BackupDriver {
+  const { lease } = means;
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
-  const restorer = new Restorer({ scratch, lease, directoryOf });
+  const restorer = new Restorer({ scratch, ...means });
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();

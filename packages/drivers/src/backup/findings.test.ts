@@ -105,3 +105,9 @@ test('I7: a restore that the state’s disk has no room for is refused, and a ba
   await restore(file);
   assert.deepEqual(describe(uploads).toSorted(), before.toSorted());
 });
+
+test('I7: a restore is refused if the service is to start again and lacks a secret', async (t) => {
+  const { top, verify } = backupSite(t);
+  assert.match(JSON.stringify(await verify(join(top, 'none'), true)), /secret-missing/);
+  assert.match(JSON.stringify(await verify(join(top, 'none'))), /backup-unreadable/);
+});

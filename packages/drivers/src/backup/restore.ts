@@ -25,6 +25,8 @@ export interface RestoreMeans {
   readonly lease: Pick<SqliteLease, 'read' | 'exchange' | 'finishExchange'>;
   /** Where the copy of a target's old state goes. */
   readonly directoryOf: (target: string) => Promise<string>;
+  /** Refuses a plan whose secrets cannot be read now. */
+  readonly checkSecrets?: (plan: Plan) => Promise<Outcome<unknown>>;
 }
 
 export function stateOf({ state, target }: Plan): StateContract {
@@ -45,6 +47,8 @@ export class Restorer {
   /** Does all that a restore can do while the service runs, so that little is left to fail once it has stopped. */
   async verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const { id, plan } = request;
+    const secrets = request.restarts === true ? await this.#means.checkSecrets?.(plan) : undefined;
+    if (secrets?.ok === false) return secrets;
     const unpacked = await this.unpack(request, signal);
     const manifest = this.#waiting.get(id);
     if (!unpacked.ok || manifest === undefined) return unpacked;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, seen, unknown } from '@idunn/kernel';
+import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
 import { noContinuity } from '../../records/continuity.ts';
 import { evidence, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
@@ -41,6 +42,16 @@ test('F20: a state that another fleet claims is not replaced', () => {
   const { asked, decision } = follow(planned, { claim: seen(claim) });
   assert.ok(decision.kind === 'persist');
   assert.deepEqual([asked, decision.result?.refusal?.code], [[], 'foreign-claim']);
+});
+
+test('I7: no process is stopped for a restore if its release could not start again', () => {
+  const given = { claim: absent, capabilities: { ...DEFAULT_CAPABILITIES, checksReleases: true } };
+  const verifying = decide(planned, evidence(given));
+  assert.ok(verifying.kind === 'act' && verifying.effect.kind === 'verify-backup' && verifying.effect.restarts);
+  const checking = { kind: 'check-release', release: OLD.subject.release, added: 'leave', round: planned.id } as const;
+  const answers = refusedWith(checking, 'release-altered');
+  const { result } = written(planned, { ...given, answers }, { 'verify-backup': backup });
+  assert.deepEqual([result?.outcome, result?.refusal?.code], ['rejected', 'release-altered']);
 });
 
 test('I10: the target is given back only when the state is known to be whole', () => {

@@ -7,12 +7,13 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
+import { checkServingFiles } from '../checks/release-files.ts';
 import { unpublish } from '../recovery/clearing.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
-import { type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, isGone, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, attempt, type Fallible, fail, failOn, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { takeToStop } from './stop-everything.ts';
 
@@ -25,8 +26,14 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
-  const effect = { kind: 'verify-backup', restore: tx.id, plan: digest, file, ...undoing(e, plan) } as const;
-  const backup = yield* attempt(e, effect, verifying);
+  const duty = onDuty(e.target);
+  const asked = { restore: tx.id, plan: digest, file, ...(duty?.plan === digest ? ({ restarts: true } as const) : {}) };
+  const backup = yield* attempt(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
+  // Nothing is stopped for a release that could not start again.
+  if (duty?.plan === digest && !isGone(e, duty.document.activation)) {
+    const files = yield* checkServingFiles(e, duty, plan, tx.id);
+    if (!files.ok) yield fail(files.refusal);
+  }
   const taking = yield* takeToStop(tx, e);
   const restore = intentOf(e, plan, backup, claimedEpoch);
   const doubt = backup.unverified === true ? ', in which a running server’s files may not be consistent' : '';

@@ -157,7 +157,7 @@ export interface EffectShapes extends SiteEffectShapes {
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
   /** `restore` is the id of the transaction. `undoes`: schemas from before migrations, accepted too. */
   'verify-backup': {
-    asks: { restore: string; plan: Digest; file: string; undoes?: readonly string[] };
+    asks: { restore: string; plan: Digest; file: string; undoes?: readonly string[]; restarts?: true };
     answers: VerifiedBackup;
   };
   'replace-state': {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { must, SAMPLE_BUILD } from '@idunn/authority/testing';
-import { systemTimers } from '@idunn/kernel';
+import { refusal, refused, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
@@ -26,7 +26,8 @@ export function backupSite(t: TestContext, prepare?: (root: string) => () => voi
   const state = { ...SAMPLE_BUILD.plan.state, root, stores: STORES, lease: 'file' } as StateContract;
   const plan = { ...SAMPLE_BUILD.plan, state };
   const options = { scratch: join(top, 'scratch'), lease, timers: systemTimers, directoryOf: async () => top };
-  const driver = createBackupDriver({ ...options, log: (text) => t.diagnostic(text) });
+  const checkSecrets = async () => refused(refusal('secret-missing', 'The secret has gone.'));
+  const driver = createBackupDriver({ ...options, checkSecrets, log: (text) => t.diagnostic(text) });
   const { fleet, target, launch, source } = plan;
   const taken = { kind: 'manual', takenAt: new Date(0).toISOString(), actor: 'ada', reason: null } as const;
   const about = { fleet, target, revision: source.commit, ...taken };
@@ -40,7 +41,7 @@ export function backupSite(t: TestContext, prepare?: (root: string) => () => voi
       return must(await driver.take({ id, state, launch, file: join(top, id), about, isLive }, t.signal));
     },
     check: async (file: string) => must(await driver.check({ id: 'check', file, state }, t.signal)),
-    verify: (file: string) => driver.verify({ id: 'verify', plan, file }, t.signal),
+    verify: (file: string, restarts = false) => driver.verify({ id: 'verify', plan, file, restarts }, t.signal),
     restore: async (file: string) => {
       const request = { id: `restore-${++count}`, plan, file };
       const backup = must(await driver.verify(request, t.signal));
