@@ -64,8 +64,9 @@ function setJournal(file: string, mode: 'DELETE' | 'WAL'): void {
   }
 }
 
-/** What is wrong with the structure of its file; `null` when nothing. */
+/** What is wrong with the structure of its file; `null` when nothing. Throws for a file that is no database. */
 export function damageOf(database: DatabaseSync): string | null {
+  database.exec('PRAGMA schema_version');
   const verdict = verdictOn(database, 'quick');
   return verdict.kind === 'damaged' ? verdict.because : null;
 }
