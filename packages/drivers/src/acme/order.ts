@@ -115,7 +115,11 @@ async function collect({ client, store, asked, clock, poll }: Work, open: OpenOr
   if (order.status === 'ready') {
     const subject = name.length <= COMMON_NAME_LIMIT ? { commonName: name } : {};
     const [, request] = await acme.crypto.createCsr({ ...subject, altNames: [name] }, open.key);
-    await client.finalizeOrder(order, request);
+    await client.finalizeOrder(order, request).catch(async (error: unknown) => {
+      // A busy authority may have taken the request before its answer failed. It then refuses the repeat.
+      const isRefused = error instanceof OrderError && error.fault.code === 'certificate-refused';
+      if (!isRefused || (await settled()).status !== 'valid') throw error;
+    });
     order = await settled();
   }
   if (order.status !== 'valid') return refuse(`The order is ${order.status}: ${problemOf(order.error).detail}.`);

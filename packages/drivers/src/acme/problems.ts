@@ -56,8 +56,9 @@ export function errorOfAnswer(status: number, document: unknown, retryAfter: unk
 export function busyWaitMs(status: number, document: unknown, retryAfter: unknown, nowMs: number): number | null {
   if (status !== 429 && status < 500) return null;
   const notBeforeMs = retryAfterMs(retryAfter, nowMs);
-  if (notBeforeMs === null) return status === 503 && problemOf(document).type === 'rateLimited' ? BUSY.usualMs : null;
-  return notBeforeMs - nowMs <= BUSY.longestMs ? notBeforeMs - nowMs : null;
+  if (notBeforeMs !== null) return notBeforeMs - nowMs <= BUSY.longestMs ? notBeforeMs - nowMs : null;
+  const isDueNow = typeof retryAfter === 'string' && (retryAfter === '0' || Date.parse(retryAfter) <= nowMs);
+  return isDueNow || (status === 503 && problemOf(document).type === 'rateLimited') ? BUSY.usualMs : null;
 }
 
 /** What a failed validation means, by its problem's type. */

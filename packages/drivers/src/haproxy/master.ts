@@ -84,7 +84,11 @@ export class Master {
     // answer tells of a failure: the count of failed reloads stays 0.
     const answer = await this.#ask('reload', RELOAD_MS);
     if (answer.ok && answer.value.startsWith('Success=0')) return notReloaded(answer.value);
-    for (let waitedMs = 0; waitedMs < RELOAD_MS; waitedMs += LOOK_MS) {
+    // A silent master makes each look last seconds.
+    const overdue = new AbortController();
+    using limit = new DisposableStack();
+    limit.defer(this.#timers.after(RELOAD_MS, () => overdue.abort()));
+    for (let waitedMs = 0; !overdue.signal.aborted; waitedMs += LOOK_MS) {
       const now = await this.processes();
       if (!now.ok) {
         if (now.refusal.code === 'haproxy-not-running' && waitedMs > RELOAD_MS / 10) return now;
