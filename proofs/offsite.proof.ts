@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
@@ -59,9 +59,9 @@ async function loseAndRestore(scope: Scope, { quick, note }: ProofRun) {
   const left = await objectsIn(minio);
 
   await loseMachine(fleet);
-  const begunMs = performance.now();
-  await idunn('offsite', 'restore', ...access, '--yes', '--no-setup');
-  const restoreMs = Math.round(performance.now() - begunMs);
+  const restore = ['offsite', 'restore', ...access, '--yes', '--no-setup'];
+  const startedEmpty = await startsWithoutData(fleet, album.root, restore);
+  await idunn(...restore);
   const lost = await album.lost();
   const version = await album.version();
 
@@ -77,9 +77,10 @@ async function loseAndRestore(scope: Scope, { quick, note }: ProofRun) {
   const opened = AGE === undefined ? null : await photosByAge(AGE, minio, newest, safe);
   if (opened === null) note('age is not installed, so no object was opened with it');
   return {
-    figures: { photos: album.digests.size, lost, lostAfterFetch, touched, restoreMs, openedByAge: opened },
+    figures: { photos: album.digests.size, lost, lostAfterFetch, touched, startedEmpty, openedByAge: opened },
     claims: [
       claim('every photo came back, to the holder of the secret', lost === 0),
+      claim('after a restore that failed, up did not start the service without its data', startedEmpty === 0),
       claim('the commit that served serves again, not the newest', version === 'one'),
       claim(
         'the new machine uploads, and leaves the objects of the lost one alone',
@@ -113,6 +114,17 @@ async function loseMachine({ directory, runtime, work }: Fleet): Promise<void> {
   await endFleet({ fleet: directory, runtime, graceMs: 0 });
   await run('chmod', ['-R', 'u+w', work]);
   for (const name of await readdir(work)) await rm(join(work, name), { recursive: true });
+}
+
+/** The first restore fails, because a file is in the way of the state root. Then somebody runs `up` too early. */
+async function startsWithoutData(fleet: Fleet, root: string, restore: readonly string[]): Promise<number> {
+  await writeFile(root, '');
+  const { code, out, err } = await fleet.idunn(...restore);
+  if (code !== 1 || !/^album +failed/m.test(out)) throw new Error(`the restore ended with ${code}: ${err}${out}`);
+  await rm(root);
+  await mkdir(root);
+  const { outcome } = await fleet.up('album');
+  return outcome.refusal?.code === 'state-gone' ? 0 : 1;
 }
 
 /** The backups in the bucket, each with its tag. */

@@ -64,6 +64,7 @@ root = "${root}"
   const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
   const digests = new Map<string, string>();
   return {
+    root,
     token,
     digests,
     version: async () => (await fetch(`${url}/version`, { headers })).text(),

@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { askedEntry, deleteRecords, RECORD_KINDS, recordsOf, WHOLE_FLEET } from '@idunn/authority';
+import { askedEntry, blankTarget, deleteRecords, keyOf, RECORD_KINDS, recordsOf, WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup, FleetRestore } from '@idunn/client';
 import {
   lockStore,
+  type Mutation,
   type Outcome,
   ok,
   type RecordKind,
   type RecordStore,
+  type RecordValue,
   refusal,
   refused,
   StoreFault,
@@ -16,11 +18,11 @@ import {
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { ALL_KINDS, makeDirectories, RECORDS } from '../ground.ts';
+import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../ground.ts';
 import { MACHINE } from '../machine.ts';
 import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
-import { admittedDossier } from '../verify/dossier.ts';
+import { admittedDossier, servedLast } from '../verify/dossier.ts';
 import { pathsIn } from './content.ts';
 import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
 import { type Site, scratchIn, withCopy } from './site.ts';
@@ -119,13 +121,29 @@ const hasRelease = async (store: RecordStore, releases: string): Promise<boolean
 /**
  * The records of processes and releases are true of one machine only. Without them nothing starts here until somebody
  * asks for it, who can first make sure that the old machine has stopped (I1).
+ *
+ * Of a service with state, one fact stays: which state it had. So it does not start here on an empty one (I15).
  */
-const forgetDeployments = (store: RecordStore): Promise<void> =>
-  forget(
+async function forgetDeployments(store: RecordStore): Promise<void> {
+  const mutations: Mutation[] = [];
+  for (const { target, machine, state } of await listRecords(store, 'target', null)) {
+    const id = state?.id ?? null;
+    if (id === null || machine !== MACHINE || target === OBSERVER_TARGET) continue;
+    // A region brings the data of its services itself.
+    if ((await servedLast(store, target))?.plan.region !== undefined) continue;
+    const next = { ...blankTarget(target, machine), state: { id } };
+    mutations.push({ key: keyOf('target', target), expect: 'absent', next: next as unknown as RecordValue });
+  }
+  await forget(
     store,
     // What was revoked stays so on any machine.
     ALL_KINDS.filter((one) => one.kind !== 'release' && (one.space === 'journal' || RECORD_KINDS.includes(one))),
   );
+  for (const mutation of mutations) {
+    const { kind } = await store.commit({ mutations: [mutation], history: [] });
+    if (kind !== 'committed') throw new StoreFault('store-write-failed', `the state of ${mutation.key.id}: ${kind}`);
+  }
+}
 
 async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise<void> {
   for (const kind of kinds) {
