@@ -39,6 +39,8 @@ export interface EngineCore {
   readonly trust?: TrustQuestions;
   /** Without it, nothing asks whether a state is the one that its target had. */
   readonly states?: StateQuestions;
+  /** Brings the incident about the target's state up to date. */
+  lookAtState?(target: string): Promise<void>;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   /** `MachineSilent` is no fault: it is noted, and nobody is told. */

@@ -116,6 +116,7 @@ export function createEngine(
     get states() {
       return states;
     },
+    lookAtState: (target) => stateWatch.refresh(actors.get(target)),
     removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
@@ -214,7 +215,6 @@ export function createEngine(
   async function viewOf(target: string): Promise<TargetView> {
     const one = (name: string): Promise<TargetView> =>
       targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
-    await stateWatch.refresh(actors.get(target));
     const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
     const view = await withReplicas(first, scaleOf(actors.get(target)?.record?.value), one);
     const scheduled = await jobs.views(actors.get(target));

@@ -124,6 +124,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     lookAtMachine(core, record, plan, state),
     contract === null ? null : ports.route.read(contract.name),
     stopsOn(core, target, steward),
+    core.lookAtState?.(target),
   ]);
   const unread: Unread[] = [...stops.unread, ...(silence === null ? [] : [silence])];
   if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });

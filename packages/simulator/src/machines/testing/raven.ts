@@ -74,7 +74,8 @@ export function behindNetwork(world: World, network: RavenNetwork, shapes: Scena
         }
         // The daemon removes its own part of a target alone once the machine is destroyed.
         if (name.startsWith('remove') && network.removed?.destroyed === true) return member;
-        return (...words: unknown[]) => session.call(name, () => member(...words));
+        // The watch looks at a state for ever, so a cut at such a call could outlast the run.
+        return (...words: unknown[]) => session.call(name === 'look' ? null : name, () => member(...words));
       },
     });
 
