@@ -17,7 +17,7 @@ const overAnyClaim = (ports: EnginePorts): EnginePorts => ({
 /** Another fleet claims the new state between the reading of ours and its writing. */
 const met: Scenario = {
   ...twoDeploys('good', GATED),
-  rival: { target: 'app', attended: false, deploys: [{ atMs: 41, behaviour: 'good' }] },
+  rival: { target: 'app', attended: false, deploys: [{ atMs: 34, behaviour: 'good' }] },
 };
 
 /** Broken variants that two fleets over one state meet. */
