@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
-import { createServer, request } from 'node:http';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -24,7 +24,7 @@ const KNOWN = new Set([
 
 /** GitLab's registry is a fork of Distribution. This adds its list of types, and its answer for a referrers tag. */
 async function asGitLab(t: TestContext, port: number): Promise<string> {
-  const server = createServer(async (asked, response) => {
+  const pass = async (asked: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method, headers, url = '' } = asked;
     const body = await buffer(asked);
     const manifest = method === 'PUT' && url.includes('/manifests/') ? body.toString() : '';
@@ -38,7 +38,8 @@ async function asGitLab(t: TestContext, port: number): Promise<string> {
     request({ host: '127.0.0.1', port, method, path, headers }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
     ).end(body);
-  });
+  };
+  const server = createServer((asked, response) => void pass(asked, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -135,7 +135,7 @@ test('pruning keeps the linked release, and of others only the assets that are s
   await deploy({ 'index.html': '3' });
   await deploy({ 'index.html': '4' });
   assert.deepEqual(await left(['tx-3']), ['tx-1', 'tx-3', 'tx-4']);
-  assert.deepEqual(readdirSync(join(plan.site.releaseRoot, 'tx-1'), { recursive: true }).toSorted(), [
+  assert.deepEqual(readdirSync(join(plan.site.releaseRoot, 'tx-1'), { recursive: true, encoding: 'utf8' }).toSorted(), [
     '.idunn-release.json',
     'site',
     'site/js',
