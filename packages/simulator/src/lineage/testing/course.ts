@@ -48,6 +48,7 @@ class Operator {
   readonly #schemas: readonly string[];
   readonly #builds: SchemaBuild[] = [];
   #orders = 0;
+  #isEmptied = false;
 
   constructor({ gated, numbered }: Course) {
     this.#shape = gated ? GATED : { stores: 1, routed: true };
@@ -129,6 +130,7 @@ class Operator {
         return null;
       case 'empty-root':
         simulation.world.states.delete('app');
+        this.#isEmptied = true;
         return null;
       case 'kill':
         simulation.kill('app');
@@ -150,7 +152,8 @@ class Operator {
     const plan = planOf(build, this.#shape, this.#schemas);
     this.data.builds.set(plan.source.commit, { build, plan });
     this.data.head = refOf(build);
-    const result = await this.#order({ kind: 'up', ref: refOf(build) });
+    const result = await this.#order({ kind: 'up', ref: refOf(build), ...(this.#isEmptied && { newState: true }) });
+    this.#isEmptied = false;
     const confirm = /idunn takeover app --confirm (\S+)/.exec(result?.refusal?.remedy ?? '')?.[1];
     if (confirm === undefined) return result;
     await this.#order({ kind: 'takeover', confirm });
