@@ -33,6 +33,8 @@ export interface MigrationEnd {
   readonly tookMs: number;
   /** How it ended, with the last lines of its output. */
   readonly detail: string;
+  /** Of the databases, after a run that succeeded. */
+  readonly warnings?: readonly string[];
 }
 
 export interface MigrationRehearsal {

@@ -21,6 +21,8 @@ export interface VerifiedBackup {
   readonly epoch: number;
   /** It holds the files of a database server that ran while they were copied. */
   readonly unverified?: true;
+  /** Of its databases. */
+  readonly warnings?: readonly string[];
 }
 
 export interface ReplaceRequest extends RestoreRequest {

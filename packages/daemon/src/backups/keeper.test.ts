@@ -32,6 +32,12 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
   t.mock.method(keeper, 'list', async () => ok({ backups: [...kept, backup(2), backup(1)], unreadable: [] }));
   await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
   assert.deepEqual(readdirSync(directory).toSorted(), kept.map(({ file }) => basename(file)).toSorted());
+  const doubtful = [9, 8, 7].map((day) => backup(day, { warnings: ['app.db seems to be encrypted'] }));
+  const backups = [...doubtful, backup(6, { losses: [{ kind: 'damaged', text: '' }] }), backup(2), backup(1)];
+  t.mock.method(keeper, 'list', async () => ok({ backups, unreadable: [] }));
+  await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
+  const left = backups.map(({ file }) => existsSync(file));
+  assert.deepEqual(left, [true, true, false, false, true, false], 'the last one without a finding stays');
 });
 
 test('a cut that opens while a backup finds its directory stops that backup', async (t) => {

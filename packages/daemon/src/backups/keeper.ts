@@ -1,7 +1,7 @@
 import { stat, unlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { askedEntry, type EngineApi, lastServed, onDuty, type Requester } from '@idunn/authority';
-import { type BackupFile, type BackupListing, fileNameOf, listBackups } from '@idunn/drivers';
+import { type BackupFile, type BackupListing, fileNameOf, hasSoundDatabases, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
@@ -113,7 +113,10 @@ export class BackupKeeper {
     return listed.ok ? listed.value.backups.filter(isOurs) : [];
   }
 
-  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so do `kept`. */
+  /**
+   * Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so do `kept`. So does
+   * the last one without a finding in a database: a ruined file can look like an encrypted one.
+   */
   async prune(
     target: string,
     settings: BackupSettings,
@@ -121,10 +124,12 @@ export class BackupKeeper {
     kind = 'scheduled',
     kept: readonly string[] = [],
   ): Promise<void> {
-    const older = (await this.scheduled(target, settings, kind)).filter(
-      ({ file }) => file !== newest && !kept.includes(file),
-    );
+    const all = await this.scheduled(target, settings, kind);
+    const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
+    const lastSound = sound.includes(newest) ? newest : sound[0];
+    const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
     for (const { file } of older.slice(settings.keep - 1)) {
+      if (file === lastSound) continue;
       await unlink(file);
       await this.record(IDUNN, 'backup.deleted', target, { file });
     }

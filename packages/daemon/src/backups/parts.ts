@@ -91,11 +91,14 @@ export function composeBackups(
   return { parts, scheduler, offsite, uploader };
 }
 
-const answerOf = ({ manifest, ...file }: BackupFile): BackupAnswer => ({
-  ...manifest,
-  schema: 'idunn.backup/v1',
-  ...file,
-});
+function answerOf({ manifest: whole, ...file }: BackupFile): BackupAnswer {
+  const { losses: _, ...manifest } = whole;
+  return {
+    ...manifest,
+    schema: 'idunn.backup/v1',
+    ...file,
+  };
+}
 
 const answered = (outcome: Outcome<BackupFile>): Outcome<BackupAnswer> =>
   outcome.ok ? ok(answerOf(outcome.value)) : outcome;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { recordsOf } from '@idunn/authority';
-import { isOmission, runCopier } from '@idunn/drivers';
+import { runCopier } from '@idunn/drivers';
 import { type Outcome, ok, openRecordStore, refusal, refused, type SqliteRecordStore } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { StateStore } from '@idunn/release';
@@ -39,7 +39,7 @@ export async function copyStores(
 ): Promise<Outcome<readonly string[]>> {
   const site = { activation: 'maintenance', timers, signal };
   const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, site);
-  if (copied.kind === 'copied') return ok((copied.flaws ?? []).filter((flaw) => !isOmission(flaw)));
+  if (copied.kind === 'copied') return ok((copied.losses ?? []).map(({ text }) => text));
   return 'because' in copied
     ? refused(refusal('files-unusable', `${orders.from} could not be copied: ${copied.because}.`))
     : refused(refusal('backup-no-space', `The disk of ${dirname(orders.to)} has no room for a copy.`));

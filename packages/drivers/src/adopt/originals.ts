@@ -6,7 +6,6 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { BackupFacts } from '../backup/manifest.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import type { Scratch } from '../backup/scratch.ts';
-import { isOmission } from '../copy/findings.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { messageOf } from '../errors.ts';
@@ -78,9 +77,8 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, si
   }
   if (copied.kind !== 'copied') throw new Error(copied.because);
   // An upload may be under way while the program lives. An encrypted database is whole in its bytes.
-  const harmless = isLive ? /kept changing|by its bytes/ : /by its bytes/;
-  const flaw = copied.flaws?.find((one) => !harmless.test(one) && !isOmission(one));
-  if (flaw !== undefined) throw new Error(`${dirname(store.original)}/${flaw}`);
+  const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable' && !(isLive && kind === 'changing'));
+  if (loss !== undefined) throw new Error(`${dirname(store.original)}/${loss.text}`);
   refuseLog(store, join(to, basename(store.original)));
 }
 

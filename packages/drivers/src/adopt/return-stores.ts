@@ -4,7 +4,6 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { pin, removeTree } from '@idunn/kernel/ownership';
-import { isOmission } from '../copy/findings.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { messageOf } from '../errors.ts';
@@ -80,8 +79,8 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, s
     throw new Error(`it has ${copied.bytes} bytes, more than is free in ${dirname(draft)}`);
   }
   if (copied.kind !== 'copied') throw new Error(copied.because);
-  const flaw = copied.flaws?.find((one) => !one.includes('by its bytes') && !isOmission(one));
-  if (flaw !== undefined) throw new Error(`${root}/${flaw}`);
+  const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable');
+  if (loss !== undefined) throw new Error(`${root}/${loss.text}`);
   refuseLog(store, join(to, store.path));
   await using top = await pin(to);
   if (top !== null && process.geteuid?.() === 0) await giveEntries(top, { uid, gid });

@@ -71,8 +71,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...means }: Bac
         await scratch.end(request.id);
       }
     },
+    // `close` does not abort these three, and waits for them. They end with their caller's signal.
     unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.unpack(request, signal)),
-    // These two end with the engine's own signal. It ignores their answers then, so a shutdown aborts no restore.
     verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
     replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
     discard: (id) => void restorer.discard(id).catch((error: unknown) => log(messageOf(error))),

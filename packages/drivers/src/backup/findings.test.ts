@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { isOmission, LOSSES, OMISSIONS } from '../copy/findings.ts';
+import { LOSSES, OMISSIONS } from '../copy/findings.ts';
 import { asProgram, cipherText, PECULIAR } from '../copy/testing/databases.ts';
 import { readManifest } from './read-archive.ts';
 import { backupSite } from './testing/site.ts';
@@ -46,8 +46,10 @@ test('what a backup does not keep is named in its manifest, and many of one kind
     `uploads/tool ${OMISSIONS.setId}`,
   ]);
   symlinkSync(Buffer.from('caf\xe9', 'latin1'), join(uploads, 'odd'));
-  const losses = (await take()).manifest.flaws.filter((flaw) => !isOmission(flaw));
-  assert.deepEqual(losses, [`uploads/odd (a link to caf\uFFFD) ${LOSSES.oddName}`]);
+  const lossy = await take();
+  const text = `uploads/odd (a link to caf\uFFFD) ${LOSSES['odd-name']}`;
+  assert.deepEqual([lossy.manifest.losses, lossy.manifest.flaws[0]], [[{ kind: 'odd-name', text }], text]);
+  assert.equal((await restore(file)).keptIn.length, 2, 'the backup of the old state lacks a file');
 });
 
 test('the files of a database server are unverified if it may have run', async (t) => {
@@ -64,19 +66,34 @@ test('the files of a database server are unverified if it may have run', async (
 });
 
 test('a database that only its program can check is backed up and restored, with a warning', async (t) => {
-  const { root, uploads, take, restore } = backupSite(t);
+  const { root, uploads, take, verify, restore } = backupSite(t);
   const log = Buffer.concat([Buffer.from('377f0682', 'hex'), cipherText(4_148, 1)]);
   write(root, { 'app.db': cipherText(8_192), 'app.db-wal': log });
   asProgram(join(uploads, 'people.db'), PECULIAR['an index on its own lower()'] ?? '');
   const { file, manifest } = await take();
   assert.deepEqual(manifest.flaws, []);
   assert.match(manifest.warnings?.join('\n') ?? '', /people.db .*by_name.*\napp.db \(it seems to be encrypted/);
+  assert.match(JSON.stringify(await verify(file)), /"warnings":.*people.db/);
   write(root, { 'app.db': cipherText(8_192, 2), 'app.db-wal': '' });
   await restore(file);
   assert.deepEqual(
     [readFileSync(join(root, 'app.db')), readFileSync(join(root, 'app.db-wal'))],
     [cipherText(8_192), log],
   );
+});
+
+test('a file that is only named like one of SQLite’s comes back, and a spent journal does no harm', async (t) => {
+  const { uploads, take, restore } = backupSite(t);
+  for (const name of ['x.db', 'y.db']) asProgram(join(uploads, name), 'CREATE TABLE a (b)');
+  asProgram(join(uploads, 'z.db'), 'PRAGMA journal_mode = PERSIST; CREATE TABLE a (b); INSERT INTO a VALUES (1)');
+  const data = Buffer.concat([Buffer.alloc(16), cipherText(32_752)]);
+  write(uploads, { 'x.db-journal': data, 'y.db-wal': data, 'y.db-shm': cipherText(32_768) });
+  write(uploads, { 'p.zip': cipherText(8_192), 'p.zip-shm': cipherText(32_768, 1) });
+  const before = describe(uploads);
+  const { file, manifest } = await take();
+  assert.deepEqual([manifest.flaws, manifest.warnings, describe(uploads)], [[], undefined, before]);
+  await restore(file);
+  assert.deepEqual(describe(uploads), before);
 });
 
 const mounts = {

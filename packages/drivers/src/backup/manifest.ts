@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, type Digest } from '@idunn/kernel';
 import { z } from 'zod';
+import { LOSS_KINDS } from '../copy/findings.ts';
 
 /** A backup is a gzipped tar file: first this entry, then the stores below `STATE`. */
 export const MANIFEST = 'backup.json';
@@ -31,6 +32,8 @@ export const manifestSchema = z.object({
   stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres']), path: storePath })),
   /** The first things in the state root that were left out or not copied faithfully. */
   flaws: z.array(z.string()),
+  /** The flaws by which a file of a store is missing or may be wrong. Absent without flaws, and in older backups. */
+  losses: z.exactOptional(z.array(z.object({ kind: z.enum(LOSS_KINDS), text: z.string() }))),
   /** What a person should know of a backup that is exact, such as a database that only its program can check. */
   warnings: z.exactOptional(z.array(z.string())),
   /** It holds the files of a database server that ran meanwhile, and nobody knows whether they fit together. */
@@ -50,6 +53,10 @@ export type BackupFacts = Omit<BackupManifest, keyof Content>;
 export function withWarnings<Facts extends BackupFacts>(facts: Facts, more: readonly string[]): Facts {
   return more.length === 0 ? facts : { ...facts, warnings: [...new Set([...(facts.warnings ?? []), ...more])] };
 }
+
+/** No database in the backup had a finding. The warnings that a manifest is packed with are all of databases. */
+export const hasSoundDatabases = ({ warnings, losses = [] }: BackupManifest): boolean =>
+  warnings === undefined && !losses.some(({ kind }) => kind === 'damaged' || kind === 'unreadable');
 
 /** A relative path in normal form that stays below its root. */
 export function isInside(path: string): boolean {

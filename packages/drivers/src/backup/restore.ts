@@ -65,10 +65,17 @@ export class Restorer {
     if (immovable !== null) return refused(immovable);
     const verified = await verifyBackup(this.#means.scratch, { id, file, state }, signal);
     if (!verified.ok) return verified;
-    const { digest, takenAt, stateSchema, epoch, unverified } = verified.value.manifest;
+    const { digest, takenAt, stateSchema, epoch, unverified, warnings } = verified.value.manifest;
     this.#waiting.set(id, verified.value.manifest);
     if (signal.aborted) await this.discard(id);
-    return ok({ digest, takenAt, stateSchema, epoch, ...(unverified === true ? { unverified } : {}) });
+    return ok({
+      digest,
+      takenAt,
+      stateSchema,
+      epoch,
+      ...(unverified && { unverified }),
+      ...(warnings && { warnings }),
+    });
   }
 
   /** Removes what waits for a restore that has ended. */

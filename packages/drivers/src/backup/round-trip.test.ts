@@ -7,7 +7,6 @@ import { must } from '@idunn/authority/testing';
 import { removeTree } from '@idunn/kernel/ownership';
 import * as fc from 'fast-check';
 import { copyState } from '../copy/copy-state.ts';
-import { isOmission } from '../copy/findings.ts';
 import { asProgram } from '../copy/testing/databases.ts';
 import { writeNewRows } from './new-rows.ts';
 import { FACTS, STATE } from './testing/state.ts';
@@ -30,7 +29,7 @@ test('generated trees and databases come back from a backup equal, and the state
     const before = storesIn(from);
 
     const copied = await copyState({ from, to, stores: STATE.stores, limitBytes: 1e9, isKept: true });
-    assert.ok(copied.kind === 'copied' && (copied.flaws ?? []).every(isOmission), JSON.stringify(copied));
+    assert.ok(copied.kind === 'copied' && copied.losses?.length === 0, JSON.stringify(copied));
     assert.deepEqual([storesIn(from), readdirSync(from)], [before, ['app.db', 'uploads']]);
     writeFileSync(file, '');
     await writeArchive(to, file, FACTS);

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { CopyFindings, isOmission, OMISSIONS } from '../copy/findings.ts';
+import { CopyFindings, OMISSIONS } from '../copy/findings.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import type { CopySite } from '../copy/run-program.ts';
 import { outermost } from '../copy/stores.ts';
@@ -21,8 +21,9 @@ import type { Scratch } from './scratch.ts';
 
 const SIDE_FILE = /-(?:wal|shm|journal)$/;
 
-/** The backup holds every byte of its stores. */
-export const isComplete = ({ manifest }: BackupFile): boolean => manifest.flaws.every(isOmission);
+/** The backup is known to hold every byte of its stores. */
+export const isComplete = ({ manifest }: BackupFile): boolean =>
+  manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
 
 export interface TakeRequest {
   /** Names the work's directory and its draft. */
@@ -109,8 +110,14 @@ async function copyWithFacts(
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
   const servers = request.isLive === true ? (copied.servers ?? []) : [];
-  const flaws = [...servers, ...(copied.flaws ?? []), ...(await undeclaredIn(state))];
-  const content = { stateId: state.stateId, stores: [...state.stores], flaws };
+  const { losses = [], omissions = [] } = copied;
+  const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
+  const content = {
+    stateId: state.stateId,
+    stores: [...state.stores],
+    flaws,
+    ...(flaws.length > 0 && { losses: [...losses] }),
+  };
   const facts: BackupFacts = { schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content };
   return ok(withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []));
 }

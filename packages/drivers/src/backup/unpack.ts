@@ -41,7 +41,8 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
     });
     if (found.unfit !== null) return refused(found.unfit);
     const warnings = new CopyFindings();
-    const damage = oddStore(to, state) ?? damageIn(to, state.stores, warnings);
+    const known = { stores: state.stores, carriesLease: state.lease !== 'file' };
+    const damage = oddStore(to, state) ?? damageIn(to, known, warnings);
     if (damage !== null) throw new Error(damage);
     for (const [path, { mode, mtime }] of directories.toReversed()) {
       // The owner of a store, or of a directory above one, must be able to change it, or it could not be moved.

@@ -6,6 +6,7 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
@@ -27,15 +28,23 @@ const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file
 
 /**
  * Copies the bytes between two transactions, or, where one stands open and nobody writes, together with its journal:
- * that is what a loss of power would leave, and SQLite rolls it back when the copy is opened.
+ * that is what a loss of power would leave, and SQLite rolls it back when the copy is opened. False, with nothing
+ * copied, once the database shows a log: a checkpoint writes without a journal.
  */
-export async function catchRolledBack(from: SourceFile, to: string): Promise<void> {
+export async function catchRolledBack(from: SourceFile, to: string): Promise<boolean> {
   const journal = beside(from, '-journal');
   for (let caught = 0; caught < CATCHES; caught++) {
+    if (hasSideFile(from, '-wal')) {
+      rmSync(to, { force: true });
+      return false;
+    }
     if (!isHot(journal)) {
       const before = versionOf(from);
       const write = take(from, to);
-      if (!isHot(journal) && versionOf(from) === before) return write();
+      if (!isHot(journal) && !hasSideFile(from, '-wal') && versionOf(from) === before) {
+        write();
+        return true;
+      }
     } else if (caught % CATCHES_BEFORE_QUIET === CATCHES_BEFORE_QUIET - 1) {
       const stamps = (): string => `${stampOf(from)} ${stampOf(journal)}`;
       const before = stamps();
@@ -43,7 +52,7 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
       const writes = [take(from, to), take(journal, `${to}-journal`)];
       if (stamps() === before) {
         for (const write of writes) write();
-        return;
+        return true;
       }
       rmSync(`${to}-journal`, { force: true });
     }
@@ -51,6 +60,14 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
   }
   const remedy = 'PRAGMA journal_mode=WAL lets it be copied at any time';
   throw new Error(`${realpathSync(from.name)} is written without a pause long enough for a copy; ${remedy}`);
+}
+
+/** Whether a WAL database has its log and index, and keeps them. One that is opened for each request does not. */
+export async function staysOpen(from: SourceFile): Promise<boolean> {
+  using log = pinSource(beside(from, '-wal'));
+  if (log === null || !hasSideFile(from, '-wal') || !hasSideFile(from, '-shm')) return false;
+  await pause(QUIET_MS);
+  return statSync(log.path).nlink > 0;
 }
 
 export async function catchLogged(from: SourceFile, to: string): Promise<void> {
@@ -68,6 +85,7 @@ export async function tryLogged(from: SourceFile, to: string): Promise<boolean> 
   const begin = (): string => `${stampOf(from)} ${bytesAt(log, LOG_HEAD_BYTES)?.toString('hex')}`;
   const before = begin();
   await pause(QUIET_MS / 2);
+  if (begin() !== before) return false;
   const writes = [take(from, to), ...(hasSideFile(from, '-wal') ? [take(log, `${to}-wal`)] : [])];
   const isCaught = begin() === before;
   if (isCaught) for (const write of writes) write();

@@ -1,10 +1,10 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { backup, type DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '@idunn/kernel';
-import { openDatabase, pinFile } from '../no-follow.ts';
-import { catchLogged, catchRolledBack, tryLogged } from './catch-bytes.ts';
+import { openDatabase } from '../no-follow.ts';
+import { catchLogged, catchRolledBack, staysOpen, tryLogged } from './catch-bytes.ts';
 import type { SourceFile } from './source-file.ts';
-import { hasSideFile, isEncrypted, isLogged } from './sqlite-files.ts';
+import { isEncrypted, isLogged } from './sqlite-files.ts';
 
 /** All pages in one step: one read transaction, hence one moment of the database. */
 const ALL_PAGES = 2_147_483_647;
@@ -13,7 +13,10 @@ const PATIENCE_MS = 5_000;
 /** Who holds a database for itself (`locking_mode=EXCLUSIVE`) never lets it go: it shows soon. */
 const PATIENCE_FOR_READING_MS = 500;
 
-/** Connections stay open until this process is killed: closing the last one would checkpoint. */
+/** A WAL database that nobody keeps open is tried so often by its bytes, before SQLite opens it. */
+const TRIES_BY_BYTES = 10;
+
+/** Connections stay open until this process is killed: closing the last one locks the program out, and checkpoints. */
 const held: DatabaseSync[] = [];
 
 /**
@@ -23,31 +26,35 @@ const held: DatabaseSync[] = [];
  */
 export async function copyDatabase(from: SourceFile, to: string, isStore: boolean): Promise<'exact' | 'consistent'> {
   const encrypted = isEncrypted(from);
-  let isBackedUp = false;
-  if (!hasSideFile(from, '-wal') && (encrypted || !isLogged(from))) await catchRolledBack(from, to);
-  else if (from.isForeign || encrypted) await catchLogged(from, to);
-  // SQLite would make a log and an index beside a database that nobody has open.
-  else if ((hasSideFile(from, '-wal') && hasSideFile(from, '-shm')) || !(await tryLogged(from, to))) {
-    isBackedUp = await backUp(from.name, to);
-    if (!isBackedUp) await catchLogged(from, to);
-  }
+  const isBackedUp = (await capture(from, to, encrypted)) === 'backed-up';
   const hasLog = existsSync(`${to}-wal`) || existsSync(`${to}-journal`);
   // Only its program can apply the log of an encrypted database, so that stays beside the copy.
   if (!encrypted && (hasLog || isStore)) settle(to, isStore);
   return hasLog || isBackedUp ? 'consistent' : 'exact';
 }
 
+async function capture(from: SourceFile, to: string, encrypted: boolean): Promise<'bytes' | 'backed-up'> {
+  // The header of an encrypted database does not tell its mode.
+  if ((encrypted || !isLogged(from)) && (await catchRolledBack(from, to))) return 'bytes';
+  if (!from.isForeign && !encrypted) {
+    // SQLite would make a log and an index beside a database that nobody has open.
+    for (let tried = 0; tried < TRIES_BY_BYTES && !(await staysOpen(from)); tried++) {
+      if (await tryLogged(from, to)) return 'bytes';
+    }
+    if (await backUp(from.name, to)) return 'backed-up';
+  }
+  await catchLogged(from, to);
+  return 'bytes';
+}
+
 /** False when its program lets nobody else read it. */
 async function backUp(from: string, to: string): Promise<boolean> {
-  using log = pinFile(`${from}-wal`);
   const database = openAnySchema(from, PATIENCE_FOR_READING_MS);
   held.push(database);
   database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
   if (!isReadable(database)) return false;
   database.exec(`PRAGMA busy_timeout = ${PATIENCE_MS}`);
   await backup(database, to, { rate: ALL_PAGES });
-  // Its program had just closed it, so this connection may have made the log. The last one to close removes it.
-  if (log === null || statSync(log.path).nlink === 0) database.close();
   return true;
 }
 

@@ -2,19 +2,26 @@ import { chmodSync, constants, copyFileSync, lchownSync, lutimesSync, rmSync, ty
 import { stampOf } from './catch-bytes.ts';
 import { pinSource, type SourceFile } from './source-file.ts';
 import { copySparse, isSparse } from './sparse.ts';
+import { isDatabase } from './sqlite-files.ts';
 
 /** A file that changes while it is copied is copied so often at most. */
 const ATTEMPTS = 3;
 
-/** False if the file changed during every attempt. The last copy stays: of a log that only grows, it is a prefix. */
-export function copySettled(file: SourceFile, target: string): boolean {
-  for (let attempt = 1; ; attempt++) {
+/**
+ * `changing`: the file changed during every attempt. The last copy stays: of a log that only grows, it is a prefix.
+ * `database`: nothing is copied. An encrypted database shows what it is only while its program has it open.
+ */
+export function copySettled(file: SourceFile, target: string): 'settled' | 'changing' | 'database' {
+  for (let attempt = 1; !isDatabase(file); attempt++) {
     const before = stampOf(file);
     copyBytes(file, target);
-    if (stampOf(file) === before) return true;
-    if (attempt === ATTEMPTS) return false;
+    const isOpened = isDatabase(file);
+    if (!isOpened && stampOf(file) === before) return 'settled';
+    if (!isOpened && attempt === ATTEMPTS) return 'changing';
     rmSync(target, { force: true });
+    if (isOpened) break;
   }
+  return 'database';
 }
 
 /** Does nothing if the file has gone. */

@@ -1,6 +1,6 @@
 import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../user/words.ts';
-import type { CopyReport } from './findings.ts';
+import type { Finding, LossKind } from './findings.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {
@@ -14,6 +14,10 @@ export interface CopyOrders {
   readonly isKept?: boolean;
   /** Nothing is copied: the databases in `from`, which nobody writes, are checked. */
   readonly checksOnly?: boolean;
+  /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */
+  readonly carriesLease?: boolean;
+  /** The databases had no finding before, so rows that now break their schema for certain are damage. */
+  readonly wasSound?: boolean;
   /**
    * Where the program has users of its own: the one that owns the state, whom the copier becomes before it reads. Or
    * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.
@@ -24,8 +28,15 @@ export interface CopyOrders {
 }
 
 export type CopyAnswer =
-  /** The texts of its report. Each list is absent if it would be empty, and in a copy that is not to be kept. */
-  | ({ readonly kind: 'copied'; readonly bytes: number } & { readonly [list in keyof CopyReport]?: readonly string[] })
+  /** With its report, unless the copy is not to be kept. */
+  | {
+      readonly kind: 'copied';
+      readonly bytes: number;
+      readonly losses?: readonly Finding<LossKind>[];
+      readonly omissions?: readonly string[];
+      readonly warnings?: readonly string[];
+      readonly servers?: readonly string[];
+    }
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }

@@ -20,8 +20,9 @@ export const RESERVE_BYTES = 67_108_864;
 /** Copies the stores of a state that are there; measures all of them, and the disk, before it writes anything. */
 export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   if (orders.checksOnly === true) {
-    const because = damageIn(orders.from, orders.stores, new CopyFindings());
-    return because === null ? { kind: 'copied', bytes: 0 } : { kind: 'failed', because };
+    const warnings = new CopyFindings();
+    const because = damageIn(orders.from, orders, warnings);
+    return because === null ? { kind: 'copied', bytes: 0, warnings: warnings.texts } : { kind: 'failed', because };
   }
   const { to, limitBytes, isKept = false } = orders;
   const stores = outermost(orders.stores);
@@ -34,20 +35,27 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   const report = newReport();
   for (const store of stores) await copyStore(store, orders, report);
   if (!isKept) return { kind: 'copied', bytes };
-  const damage = damageIn(to, orders.stores, report.warnings);
+  const damage = damageIn(to, orders, report.warnings);
   if (damage !== null) return { kind: 'failed', because: damage };
-  const lists = Object.entries({ ...report }).map(([list, { texts }]) => [list, texts] as const);
-  return { kind: 'copied', bytes, ...Object.fromEntries(lists.filter(([, texts]) => texts.length > 0)) };
+  const [omissions, warnings, servers] = [report.omissions.texts, report.warnings.texts, report.servers.texts];
+  return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers };
 }
 
 /** The first declared database of a private copy whose file is damaged, in words; `null` if none is. */
-export function damageIn(copy: string, stores: readonly StateStore[], warnings: CopyFindings): string | null {
+export function damageIn(
+  copy: string,
+  { stores, carriesLease, wasSound }: Pick<CopyOrders, 'stores' | 'carriesLease' | 'wasSound'>,
+  warnings: CopyFindings,
+): string | null {
   for (const { kind, path } of stores) {
     if (kind !== 'sqlite' || !existsSync(join(copy, path))) continue;
     using directory = pinDirectory(copy, dirname(path));
-    const verdict = judgeDatabase(`${directory?.path}/${basename(path)}`);
+    const verdict = judgeDatabase(`${directory?.path}/${basename(path)}`, 'full', carriesLease);
     if (verdict.kind === 'damaged') return `the database ${path} is damaged: ${verdict.because}`;
-    if (verdict.kind === 'doubtful') warnings.add(path, WARNINGS.doubtful, verdict.because);
+    if (verdict.kind !== 'doubtful') continue;
+    if (wasSound === true && verdict.isCertain === true)
+      return `the rows of ${path} break its schema: ${verdict.because}`;
+    warnings.add(path, WARNINGS.doubtful, verdict.because);
   }
   return null;
 }

@@ -1,10 +1,13 @@
-/** What a copy lacks of a file of its stores, or may hold wrongly. A flaw is a path followed by one of these. */
-export const LOSSES = {
-  oddName: 'is left out: its name is not UTF-8',
+export const LOSS_KINDS = ['odd-name', 'changing', 'unreadable', 'damaged'] as const;
+export type LossKind = (typeof LOSS_KINDS)[number];
+
+/** What a copy lacks of a file of its stores, or may hold wrongly. */
+export const LOSSES: Readonly<Record<LossKind, string>> = {
+  'odd-name': 'is left out: its name is not UTF-8',
   changing: 'kept changing while it was copied',
   unreadable: 'is copied by its bytes: SQLite cannot read it',
   damaged: 'is a damaged database',
-} as const;
+};
 
 /** What a copy does not keep, though it has every byte of its stores. */
 export const OMISSIONS = {
@@ -17,7 +20,7 @@ export const OMISSIONS = {
 
 /** The copy is exact, and a person should know this of it. */
 export const WARNINGS = {
-  doubtful: 'is copied whole, but Idunn’s SQLite cannot confirm its content; check it with the program’s own',
+  doubtful: 'has content that Idunn’s SQLite cannot confirm; check it with the program’s own',
   damaged: 'is a SQLite file that was damaged before; it is copied as it is',
 } as const;
 
@@ -25,41 +28,58 @@ export const WARNINGS = {
 const NAMED_LIMIT = 10;
 const PATH_CHARACTERS = 300;
 
-/** Collects findings by their kind, so that many of one kind never hide another. */
-export class CopyFindings {
-  readonly #kinds = new Map<string, { readonly named: string[]; count: number }>();
+export interface Finding<Kind> {
+  readonly kind: Kind;
+  /** A path, followed by the words for the kind. */
+  readonly text: string;
+}
 
-  add(path: string, kind: string, detail?: string): void {
+/** Collects findings by their kind, so that many of one kind never hide another. */
+export class CopyFindings<Kind extends string = string> {
+  readonly #kinds = new Map<Kind, { readonly named: string[]; count: number }>();
+  readonly #words: Readonly<Record<Kind, string>> | undefined;
+
+  /** Without `words`, each kind is its own words. */
+  constructor(words?: Readonly<Record<Kind, string>>) {
+    this.#words = words;
+  }
+
+  add(path: string, kind: Kind, detail?: string): void {
     const found = this.#kinds.get(kind) ?? { named: [], count: 0 };
     this.#kinds.set(kind, found);
     found.count += 1;
-    if (found.count > NAMED_LIMIT) return;
-    found.named.push(`${cut(path)}${detail === undefined ? '' : ` (${cut(detail)})`} ${kind}`);
+    if (found.count <= NAMED_LIMIT) found.named.push(`${cut(path)}${detail === undefined ? '' : ` (${cut(detail)})`}`);
   }
 
-  /** Each ends with its kind. */
-  get texts(): readonly string[] {
+  get all(): readonly Finding<Kind>[] {
     return [...this.#kinds].flatMap(([kind, { named, count }]) =>
-      count > named.length ? [...named, `each of ${count - named.length} more ${kind}`] : named,
+      [...named, ...(count > named.length ? [`each of ${count - named.length} more`] : [])].map((what) => ({
+        kind,
+        text: `${what} ${this.#words?.[kind] ?? kind}`,
+      })),
     );
+  }
+
+  get texts(): readonly string[] {
+    return this.all.map(({ text }) => text);
   }
 }
 
 const cut = (text: string): string =>
   text.length > PATH_CHARACTERS ? `${text.slice(0, PATH_CHARACTERS).toWellFormed()}…` : text;
 
-export const isOmission = (flaw: string): boolean => Object.values(OMISSIONS).some((kind) => flaw.endsWith(kind));
-
 /** All that a copy finds. */
 export interface CopyReport {
-  readonly flaws: CopyFindings;
+  readonly losses: CopyFindings<LossKind>;
+  readonly omissions: CopyFindings;
   readonly warnings: CopyFindings;
   /** Directories of databases that no file copy gets at one instant while their server runs. */
   readonly servers: CopyFindings;
 }
 
 export const newReport = (): CopyReport => ({
-  flaws: new CopyFindings(),
+  losses: new CopyFindings(LOSSES),
+  omissions: new CopyFindings(),
   warnings: new CopyFindings(),
   servers: new CopyFindings(),
 });

@@ -23,7 +23,7 @@ export async function makeCopy(
   to: string,
   site: CopySite,
 ): Promise<CopyAnswer> {
-  const orders = { from: state.root, to, stores: state.stores, ...how };
+  const orders = { from: state.root, to, stores: state.stores, carriesLease: state.lease !== 'file', ...how };
   const above = dirname(to);
   await makeDirectory(above);
   if (!hasOwnUser(launch)) return runCopier(orders, site);

@@ -1,4 +1,4 @@
-import { closeSync, lstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, lstatSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { JOURNAL_MAGIC, SIDE_FILES } from '../no-follow.ts';
@@ -8,7 +8,10 @@ import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 const DATABASE_MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 const LOG_MAGIC = Buffer.from('377f06', 'hex');
-const INDEX_PAGE_BYTES = 32_768;
+/** The version of the index's format, in the machine's byte order. */
+const INDEX_MAGIC = Buffer.from(Uint32Array.of(3_007_000).buffer);
+/** The side files that may hold a part of the database. An index holds none. */
+export const LOGS = ['-wal', '-journal'] as const;
 /** SQLite cannot use a file whose journal would have a longer name than a file system allows. */
 const NAME_LIMIT_BYTES = 255 - '-journal'.length;
 /** Encryption is looked for in so many samples, one every `stepBytes`. The first 128 bytes may be left plain. */
@@ -31,28 +34,26 @@ export function bytesAt(from: SourceFile, length: number, position = 0): Buffer 
 }
 
 const begins = (file: SourceFile, magic: Buffer): boolean => bytesAt(file, magic.length)?.equals(magic) === true;
-const isZeros = (bytes: Buffer): boolean => bytes.every((byte) => byte === 0);
+export const isZeros = (bytes: Buffer | null): boolean => bytes?.every((byte) => byte === 0) === true;
 
 /** A file of any name may be a database: its first bytes tell, or the log or journal beside an encrypted one. */
 export function isDatabase(file: SourceFile): boolean {
   if (Buffer.byteLength(basename(file.name)) > NAME_LIMIT_BYTES) return false;
-  const sides = (): readonly Stats[] =>
-    SIDE_FILES.flatMap((side) => lstatSync(`${file.name}${side}`, { throwIfNoEntry: false }) ?? []);
-  const isPlain = begins(file, DATABASE_MAGIC);
+  const statusOf = (side: string) => lstatSync(`${file.name}${side}`, { throwIfNoEntry: false });
+  const hasLog = (): boolean => LOGS.some((side) => statusOf(side) !== undefined);
+  if (!begins(file, DATABASE_MAGIC) && !(isEncrypted(file) && hasLog())) return false;
   // SQLite cannot use a file beside which a directory or a link has the name of its log.
-  return (isPlain || (isEncrypted(file) && sides().length > 0)) && sides().every((side) => side.isFile());
+  return SIDE_FILES.every((side) => statusOf(side)?.isFile() !== false);
 }
 
-/** Whether the file of that name beside a database is there and SQLite's, and not another with such a name. */
+/** Whether the file of that name beside a database is there, and empty or begins as SQLite's do while they count. */
 export function hasSideFile(database: SourceFile, side: (typeof SIDE_FILES)[number]): boolean {
   const file = beside(database, side);
   using pinned = pinSource(file);
   if (pinned === null) return false;
   // SQLite cuts a new index to three bytes before it fills it.
-  if (side === '-shm') return pinned.status.size === 3 || pinned.status.size % INDEX_PAGE_BYTES === 0;
-  const magic = side === '-wal' ? LOG_MAGIC : JOURNAL_MAGIC;
-  const begin = bytesAt(file, magic.length);
-  return begin !== null && (begin.equals(magic) || isZeros(begin));
+  if (pinned.status.size === 0 || (side === '-shm' && pinned.status.size === 3)) return true;
+  return begins(file, { '-wal': LOG_MAGIC, '-shm': INDEX_MAGIC, '-journal': JOURNAL_MAGIC }[side]);
 }
 
 /** Whether the header of a plain database says that it is in WAL mode. */
@@ -73,6 +74,8 @@ export function isEncrypted(file: SourceFile): boolean {
   return Array.from({ length: SAMPLES.count }).every((_, index) => {
     const sample =
       bytesAt(file, SAMPLES.bytes, Math.max(SAMPLES.fromByte, index * SAMPLES.stepBytes)) ?? Buffer.alloc(0);
-    return new Set(sample).size >= LEAST_DISTINCT_BYTES || (index > 0 && isZeros(sample));
+    // Later pages may be set aside and not written yet. The first table's never is.
+    const mayBeBlank = index > 1 || index * SAMPLES.stepBytes >= size;
+    return new Set(sample).size >= LEAST_DISTINCT_BYTES || (mayBeBlank && isZeros(sample));
   });
 }

@@ -10,6 +10,8 @@ export interface Check {
   readonly file: string;
   /** It is to be used outside the region. */
   readonly unmarks?: boolean;
+  /** Nobody waits for the verdict. */
+  readonly isRoutine?: boolean;
 }
 
 export interface Comparison {
@@ -25,7 +27,7 @@ const READ_BYTES = 1_048_576;
 
 /** It blocks, and opens databases, so it runs in a process of its own. */
 export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
-  const verdict = judgeDatabase(file, 'quick');
+  const verdict = judgeDatabase(file, 'quick', true);
   if (verdict.kind === 'damaged' || unmarks !== true) return verdict;
   using database = openDatabase(file, 0);
   database.exec('DROP TABLE IF EXISTS idunn_mark');

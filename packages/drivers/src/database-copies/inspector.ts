@@ -5,8 +5,8 @@ import { messageOf } from '../errors.ts';
 import { type Check, type Comparison, differenceOf, verdictOf } from './inspection.ts';
 
 const orders = (await json(process.stdin)) as Check | Comparison;
-// Nobody waits for a comparison, and it reads the whole database.
-if (orders.kind !== 'check') setPriority(constants.priority.PRIORITY_LOW);
+// It reads the whole database, maybe beside the running service. Only a failover or a restore waits for it.
+if (orders.kind !== 'check' || orders.isRoutine === true) setPriority(constants.priority.PRIORITY_LOW);
 const follow = async (): Promise<unknown> => (orders.kind === 'check' ? verdictOf(orders) : await differenceOf(orders));
 const answer = await follow().then(
   (found) => ({ kind: 'done', found }),

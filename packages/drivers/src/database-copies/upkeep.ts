@@ -94,7 +94,7 @@ async function proveIfDue(means: Means, store: StorePlace, sent: Sent, signal: A
 
 /** A true copy of a damaged database is refused too. That must show while its home can still mend it. */
 async function checkAsFailover(means: Means, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
-  const verdict = await inspect({ kind: 'check', file }, means.timers, signal);
+  const verdict = await inspect({ kind: 'check', file, isRoutine: true }, means.timers, signal);
   const named = `The database ${store.id} of ${store.service}`;
   if (verdict.kind === 'doubtful') {
     means.warn?.(`${named} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BlobBucket, KEYS } from '@idunn/region';
-import { LOSSES, newReport } from '../copy/findings.ts';
+import { newReport } from '../copy/findings.ts';
 import { serverOf } from '../copy/servers.ts';
 import { messageOf } from '../errors.ts';
 import { Digests } from './digests.ts';
@@ -53,14 +53,14 @@ export async function fetchFilesAt(
 }
 
 function flawsOf({ entries }: FileList, store: FilesMoment): Pick<FetchedFiles, 'flaws' | 'hasServer'> {
-  const { flaws, servers } = newReport();
+  const { losses, servers } = newReport();
   for (const file of filesOf(entries)) {
     const path = shown(file.path);
     const server = serverOf(join(treeIn(store.work), path), file.size);
     if (server !== null) servers.add(join(store.path, dirname(path)), server);
-    if (file.torn === true) flaws.add(join(store.path, path), LOSSES.changing);
+    if (file.torn === true) losses.add(join(store.path, path), 'changing');
   }
-  return { flaws: [...servers.texts, ...flaws.texts], hasServer: servers.texts.length > 0 };
+  return { flaws: [...servers.texts, ...losses.texts], hasServer: servers.texts.length > 0 };
 }
 
 /** By bisection: a store that is copied continuously has a list for every second. */

@@ -4,7 +4,6 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type BackupFile, fileNameOf } from '../backup/directory.ts';
 import type { BackupDriver } from '../backup/driver.ts';
 import { stateOf } from '../backup/restore.ts';
-import { LOSSES } from '../copy/findings.ts';
 import { unlinkIfThere } from '../files.ts';
 
 export interface BackupPlace {
@@ -38,8 +37,9 @@ export async function backUpFor(
   if (!taken.ok && taken.refusal.code === 'backup-failed') {
     return refused({ ...taken.refusal, remedy: `Remove the cause, and run idunn up ${target} again.` });
   }
+  const losses = taken.ok ? (taken.value.manifest.losses ?? []) : [];
   // Other flaws are those of a state that is being written, or were in it before.
-  const lacking = taken.ok ? taken.value.manifest.flaws.filter((flaw) => flaw.endsWith(LOSSES.oddName)) : [];
+  const lacking = losses.filter(({ kind }) => kind === 'odd-name').map(({ text }) => text);
   if (lacking.length === 0) return taken;
   await unlinkIfThere(file);
   const reason = `A backup would not hold all of the state of ${target}: ${lacking.join('; ')}.`;

@@ -12,6 +12,7 @@ import type { Plan, SealedRelease } from '@idunn/release';
 import { listBackups } from '../backup/directory.ts';
 import { createBackupDriver } from '../backup/driver.ts';
 import { findBubblewrap } from '../bubblewrap/find.ts';
+import { asProgram, PECULIAR } from '../copy/testing/databases.ts';
 import { createSandboxFinder, type FindSandbox } from '../process/rehearsal/sandbox.ts';
 import { http, RehearsalBench } from '../process/rehearsal/testing/rehearsal-bench.ts';
 import { codeOf, GROUPS, must, RELEASE } from '../process/testing/bench.ts';
@@ -167,6 +168,27 @@ test('I1: a migration that drops the lease row has failed, whatever it exits wit
   const { migrate } = await fenced(t, `${SQL}database.exec('DROP TABLE idunn_lease');`);
   const { outcome, detail } = await migrate();
   assert.deepEqual([outcome, /has no lease row/.test(detail)], ['failed', true]);
+});
+
+const BREAKS = `CREATE TABLE a (b CHECK (b > 0)); PRAGMA ignore_check_constraints = ON; INSERT INTO a VALUES (0)`;
+
+test('a migration fails if its rows break the schema, and only warns if they did so before', GROUPS, async (t) => {
+  const { port, grant, migrate } = await fenced(t, `${SQL}database.exec('${BREAKS}');`);
+  assert.match(JSON.stringify(await port.rehearse(grant, signal)), /rehearsal-failed.*CHECK constraint failed/);
+  assert.match((await migrate()).detail, /rows of app.db break its schema: CHECK constraint failed in a/);
+  const earlier = await fenced(t, ADDS);
+  asProgram(join(earlier.state.root, 'app.db'), BREAKS);
+  const { outcome, warnings } = await earlier.migrate();
+  assert.deepEqual([outcome, warnings?.length], ['succeeded', 1]);
+});
+
+test('a migration that uses the program’s own function succeeds with a warning', GROUPS, async (t) => {
+  const own = `database.function('lower', { deterministic: true }, (text) => text.toLowerCase());`;
+  const text = `${SQL}${own} database.exec(${JSON.stringify(PECULIAR['an index on its own lower()'])});`;
+  const { migrate, daemon, grant } = await fenced(t, text);
+  const end = await migrate();
+  assert.match(`${end.outcome} ${end.warnings?.join()}`, /^succeeded app.db .*by_name/);
+  assert.deepEqual(must(await daemon().run(grant, signal)), end);
 });
 
 test('in the sandbox it writes its state, and neither its release nor to the network', SANDBOX, async (t) => {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { logPathIn } from '../activations/log-names.ts';
-import type { BackupFile } from '../backup/directory.ts';
+import { type BackupFile, backupAt } from '../backup/directory.ts';
 import { stateOf } from '../backup/restore.ts';
 import { messageOf } from '../errors.ts';
 import { Turns } from '../turns.ts';
@@ -13,7 +13,7 @@ import { GrantBook } from './grant-book.ts';
 import type { MigrationMeans } from './means.ts';
 import { MigrationPrograms, type ProgramMeans, type ProgramsEnd } from './programs.ts';
 import { rehearseChange } from './rehearse.ts';
-import { finishAside, setAside, whyBroken, whyNotFenced } from './stores.ts';
+import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { programStepsOf } from './words.ts';
 
 export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock' | 'logs'> {
@@ -66,8 +66,12 @@ class Migrations implements MigrationPort {
       const use = this.#book.read(grant);
       if (use.status === 'spent') return this.#endOf(grant);
       if (use.backup === null) return isVoid('no backup was taken for it');
+      const before = await backupAt(use.backup.file).then(
+        ({ manifest }) => manifest.warnings ?? [],
+        () => [],
+      );
       // No backup copies a state that is half migrated.
-      return this.#means.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, signal));
+      return this.#means.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
     });
   }
 
@@ -81,7 +85,12 @@ class Migrations implements MigrationPort {
     }).catch((error: unknown) => unknown(messageOf(error)));
   };
 
-  async #runOnce(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationEnd>> {
+  /** `before`: the warnings of its backup. */
+  async #runOnce(
+    grant: MigrationGrant,
+    before: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Outcome<MigrationEnd>> {
     const { programs, lease, backup, clock } = this.#means;
     const { id, plan, epoch } = grant;
     const state = stateOf(plan);
@@ -97,16 +106,22 @@ class Migrations implements MigrationPort {
     }
     await this.#book.write(grant, { status: 'spent' });
     const failed = (detail: string): ProgramsEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const warned = (end: ProgramsEnd, after: readonly string[] = []) => {
+      const warnings = [...new Set([...before, ...after])];
+      return { ...end, ...(warnings.length > 0 && { warnings }) };
+    };
     const migrate = async (): Promise<ProgramsEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
-      if (steps.value.length === 0) return programs.run(run, [], signal);
+      if (steps.value.length === 0) return warned(await programs.run(run, [], signal));
       // A migration may need its database for itself, as to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
       const account = await programs.run(run, steps.value, signal);
-      const broken = account.outcome === 'succeeded' ? await whyBroken(lease, state, { epoch, runs }, site) : null;
-      return broken === null ? account : failed(`the migration left the stores unusable: ${broken}`);
+      if (account.outcome !== 'succeeded') return account;
+      const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, site);
+      if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
+      return warned(account, found.warnings);
     };
     const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
     return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });

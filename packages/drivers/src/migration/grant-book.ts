@@ -12,7 +12,12 @@ const useSchema = z.object({
   backup: z.object({ file: z.string(), digest: z.string() }).nullable(),
   status: z.enum(['open', 'spent', 'void']),
   end: z
-    .object({ outcome: z.enum(['succeeded', 'failed', 'interrupted']), tookMs: z.number(), detail: z.string() })
+    .object({
+      outcome: z.enum(['succeeded', 'failed', 'interrupted']),
+      tookMs: z.number(),
+      detail: z.string(),
+      warnings: z.exactOptional(z.array(z.string())),
+    })
     .nullable(),
 });
 

@@ -14,7 +14,7 @@ import { chooseUser } from '../user/choose.ts';
 import { giveTo, letPass } from '../user/give.ts';
 import { backUpFor } from './backup.ts';
 import type { MigrationMeans } from './means.ts';
-import { whyBroken } from './stores.ts';
+import { checkStores } from './stores.ts';
 
 /** Of the copy's lease rows. */
 const EPOCH = 1;
@@ -57,7 +57,8 @@ export async function rehearseChange(
     const isFresh = change.migrations.length === 0;
     const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
     await makeDirectory(copy);
-    const migrated = await onCopy(means, { id, change, copy, log: join(kept, 'migration.log') }, timed, signal);
+    const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
+    const migrated = await onCopy(means, run, timed, signal);
     if (!migrated.ok) return migrated;
     if (rehearsal !== null) {
       const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
@@ -74,11 +75,17 @@ export async function rehearseChange(
 
 async function onCopy(
   { programs, backup: { scratch }, lease, logs }: MigrationMeans,
-  run: { readonly id: string; readonly change: StateChange; readonly copy: string; readonly log: string },
+  run: {
+    readonly id: string;
+    readonly change: StateChange;
+    readonly copy: string;
+    readonly log: string;
+    readonly wasSound: boolean;
+  },
   timed: <T>(work: () => Promise<T>) => Promise<T>,
   signal: AbortSignal,
 ): Promise<Outcome<'migrated'>> {
-  const { id, change, copy } = run;
+  const { id, change, copy, wasSound } = run;
   const { plan, from: stateSchema } = change;
   const state = { ...stateOf(plan), root: copy };
   const site = scratch.siteOf(id, signal);
@@ -99,8 +106,10 @@ async function onCopy(
     if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
     const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
     if (outcome !== 'succeeded') return await failed(detail);
-    const broken = await timed(() => whyBroken(lease, state, { epoch: EPOCH, runs }, site));
-    return broken === null ? ok('migrated') : await failed(`the migration left the stores unusable: ${broken}.`);
+    const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, site));
+    return 'broken' in found
+      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
+      : ok('migrated');
   } finally {
     await lease.release(state);
     await programs.end(id);

@@ -28,24 +28,30 @@ export async function whyNotFenced(lease: SqliteLease, state: StateContract, epo
   return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under epoch ${other.epoch}`;
 }
 
-/** What a migration's program has broken in the stores; `null` if nothing, and they are durable then. */
-export async function whyBroken(
+interface MigratedStores {
+  readonly epoch: number;
+  readonly runs: RunsAs | null;
+  /** The backup before the run had no warning. */
+  readonly wasSound: boolean;
+}
+
+/** What a migration's program has broken in the stores, or else the warnings of their databases. */
+export async function checkStores(
   lease: SqliteLease,
   state: StateContract,
-  { epoch, runs }: { readonly epoch: number; readonly runs: RunsAs | null },
+  { epoch, runs, wasSound }: MigratedStores,
   site: CopySite,
-): Promise<string | null> {
-  const { root, stores } = state;
-  const orders = {
-    from: root,
-    to: '',
-    stores,
-    limitBytes: 0,
-    checksOnly: true,
-    ...(runs === null ? {} : { as: runs }),
-  };
+): Promise<{ readonly broken: string } | { readonly warnings: readonly string[] }> {
+  const known = { stores: state.stores, carriesLease: state.lease !== 'file', wasSound };
+  const orders = { from: state.root, to: '', limitBytes: 0, checksOnly: true, ...known, ...(runs && { as: runs }) };
   const checked = await runCopier(orders, site);
-  if ('because' in checked) return checked.because;
+  const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, epoch);
+  return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
+}
+
+/** `null` if the lease is as it was, and the stores are durable then. */
+async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+  const { root, stores } = state;
   const unfenced = await whyNotFenced(lease, state, epoch);
   if (unfenced !== null) return unfenced;
   const usable = await lease.prepare(state);

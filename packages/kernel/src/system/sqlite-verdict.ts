@@ -7,7 +7,9 @@ import { resultCodeOf } from '../store/sqlite/faults.ts';
  */
 export type DatabaseVerdict =
   | { readonly kind: 'sound' }
-  | { readonly kind: 'damaged' | 'doubtful'; readonly because: string };
+  | { readonly kind: 'damaged'; readonly because: string }
+  /** `isCertain`: rows break a constraint or an index that calls no function, so the program's SQLite would agree. */
+  | { readonly kind: 'doubtful'; readonly because: string; readonly isCertain?: true };
 
 const SQLITE_ERROR = 1;
 const SQLITE_READONLY = 8;
@@ -18,6 +20,16 @@ const BROKEN: ReadonlySet<number | null> = new Set([11, 26]);
 const OF_THE_PAGES = /^\*\*\* in database \w+ \*\*\*\s*/;
 /** What it reports of a record that it cannot read. A virtual table may report the same of its own index. */
 const OF_A_RECORD = 'database disk image is malformed';
+/** No version of SQLite reads a statement that breaks off, or that has a control character between its words. */
+const OF_A_BROKEN_TEXT = /^malformed database schema .* - (?:incomplete input|unrecognized token: "\p{Cc})/su;
+const BROKEN_TEXT = `SELECT name FROM sqlite_schema
+  WHERE instr(sql, char(0)) OR (sql IS NOT NULL AND sql != '' AND sql NOT LIKE 'CREATE%')`;
+/** A finding on a row ends with the name of an index, a table, or a table and its column. */
+const OF_A_ROW = / (?:in|from) (?:index )?(.+)$/s;
+const STATEMENTS_OF = `SELECT sql FROM sqlite_schema AS one WHERE EXISTS (SELECT 1 FROM sqlite_schema
+  WHERE rootpage > 0 AND instr(?1 || '.', name || '.') = 1 AND one.name IN (name, tbl_name))`;
+/** A program can replace what these do, like any function. */
+const REPLACEABLE = /\b(?:COLLATE|LIKE|GLOB|REGEXP|MATCH)\b|->/i;
 /** In a plain schema, each index may have a finding that is no damage. */
 const FINDINGS_LIMIT = 10_000;
 /** SQLite checks the header of a record up to the last column of its table. */
@@ -40,6 +52,7 @@ export function verdictOn(database: DatabaseSync, depth: 'full' | 'quick'): Data
   const check = depth === 'full' ? 'integrity_check' : 'quick_check';
   let because: string;
   let isBroken = false;
+  let hasRun = true;
   try {
     because = String(database.prepare(`PRAGMA ${check}(1)`).get()?.[check]);
     if (because === 'ok') return { kind: 'sound' };
@@ -47,10 +60,19 @@ export function verdictOn(database: DatabaseSync, depth: 'full' | 'quick'): Data
     isBroken = because === OF_A_RECORD;
   } catch (error) {
     if (!isOfTheContent(error)) throw error;
-    [because, isBroken] = [error.message, BROKEN.has(resultCodeOf(error))];
+    [because, isBroken, hasRun] = [error.message, BROKEN.has(resultCodeOf(error)), false];
   }
-  const damage = damageOfStructure(database, isBroken ? because : null);
-  return damage === null ? { kind: 'doubtful', because } : { kind: 'damaged', because: damage };
+  const damage = OF_A_BROKEN_TEXT.test(because) ? because : damageOfStructure(database, isBroken ? because : null);
+  if (damage !== null) return { kind: 'damaged', because: damage };
+  return { kind: 'doubtful', because, ...(hasRun && isCertain(database, because) && { isCertain: true }) };
+}
+
+function isCertain(database: DatabaseSync, finding: string): boolean {
+  const statements = database.prepare(STATEMENTS_OF).all(OF_A_ROW.exec(finding)?.[1] ?? '');
+  const text = statements.map(({ sql }) => String(sql)).join('\n');
+  const isFunction = database.prepare('SELECT 1 FROM pragma_function_list WHERE name = lower(?)');
+  const calls = [...text.matchAll(/(\w+)["`\]]?\s*\(/g)].some(([, name = '']) => isFunction.get(name) !== undefined);
+  return statements.length > 0 && !calls && !REPLACEABLE.test(text);
 }
 
 /**
@@ -60,7 +82,10 @@ export function verdictOn(database: DatabaseSync, depth: 'full' | 'quick'): Data
 function damageOfStructure(database: DatabaseSync, ifReadOnly: string | null): string | null {
   database.enableDefensive(false);
   try {
-    database.exec(`PRAGMA writable_schema = ON; PRAGMA cache_spill = OFF; BEGIN; ${PLAIN_SCHEMA}`);
+    database.exec('PRAGMA writable_schema = ON');
+    const broken = database.prepare(BROKEN_TEXT).get();
+    if (broken !== undefined) return `the schema of ${String(broken['name'])} is no SQL`;
+    database.exec(`PRAGMA cache_spill = OFF; BEGIN; ${PLAIN_SCHEMA}`);
     database.exec('PRAGMA writable_schema = RESET; PRAGMA writable_schema = ON');
     for (const row of database.prepare(`PRAGMA quick_check(${FINDINGS_LIMIT})`).iterate()) {
       const damage = damageIn(String(row['quick_check']));

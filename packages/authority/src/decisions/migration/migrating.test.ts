@@ -35,3 +35,8 @@ test('a deployment on a restored state forgets no earlier schema, unless it migr
     ['events-v2', 'events-v1 events-v2', 'events-v1 events-v3', 'events-v1'],
   );
 });
+
+test('the warnings of a run become those of its deployment', () => {
+  const migrate = { outcome: 'succeeded', tookMs: 3, detail: '', warnings: ['app.db has an odd index'] };
+  assert.deepEqual(written(migrating(), vacated(), { migrate }).warnings, migrate.warnings);
+});

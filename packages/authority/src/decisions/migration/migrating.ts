@@ -62,7 +62,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   // The driver spends the grant before the program starts, so a repeat never runs it again (I6).
   const end = yield* attempt(e, { kind: 'migrate', ...grantOf(h, migration) }, { what, remedy, untilMs });
   const ran = { ...migration, tookMs: end.tookMs };
-  const changes = { clock: 'restart', foreignMs: end.tookMs } as const;
+  const changes = { clock: 'restart', foreignMs: end.tookMs, ...(end.warnings && { warnings: end.warnings }) } as const;
   if (end.outcome === 'succeeded') return persist(h.state, { ...changes, migration: { ...ran, step: 'ran' } });
   const how = end.outcome === 'failed' ? 'failed' : 'was interrupted';
   const failure = refusal('migration-failed', `The run of ${named(migration)} ${how}: ${end.detail}`);

@@ -72,3 +72,11 @@ test('I9: a service that kept dying on its old state is restarted without its ba
   assert.equal(recordOfAdmission(dying, before, NOW).streak, 9);
   assert.equal(recordOfAdmission(dying, { ...before, ...target }, NOW).streak, 0);
 });
+
+test('the warnings of a backup become those of its restore', () => {
+  const warnings = ['app.db has an odd index'];
+  assert.deepEqual(
+    written(planned, { claim: absent }, { 'verify-backup': { ...backup, warnings } }).warnings,
+    warnings,
+  );
+});

@@ -42,6 +42,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     state: { phase: 'stopping', plan: digest, gone: false, restore },
     entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}${doubt}` }],
     target: { ...taking.target, highestEpoch: restore.epoch },
+    ...(backup.warnings && { warnings: backup.warnings }),
   };
 }
 
