@@ -33,7 +33,7 @@ export interface Roster {
   standing(): 'present' | 'displaced' | 'unknown';
   /** Whether the last request to the bucket, a few seconds ago at most, was answered within a second. */
   isBucketQuick(): boolean;
-  /** Goes into the next beat, which `urgent` sends within about a second. */
+  /** Goes into the next beat, which `urgent` sends as soon as the store allows. */
   report(report: BeatReport, urgent: boolean): void;
   /** The claims as this machine knows them: the ends of their homes are asked for, and their needs are looked up. */
   know(claims: readonly Claim[]): void;

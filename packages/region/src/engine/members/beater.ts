@@ -1,4 +1,4 @@
-import { type RecordKey, type Refusal, refusal, StoreFault } from '@idunn/kernel';
+import { pause, type RecordKey, type Refusal, refusal, StoreFault } from '@idunn/kernel';
 import { type Applicant, enrolled } from '../../decisions/membership.ts';
 import { type Beat, type BeatReport, beatSchema } from '../../model/beat.ts';
 import { KEYS } from '../../model/keys.ts';
@@ -10,8 +10,8 @@ import { announceChange, changeRecord } from '../change.ts';
 import { attemptWrite, openRecord, type RecordWrite, readRecord } from '../write.ts';
 
 export const BEAT_EVERY_MS = 5_000;
-/** R2 refuses a second write of a key within a second. */
-const LEAST_GAP_MS = 1_100;
+/** R2 refuses a second write of a key within a second. The gap slows moves, so only a failed beat turns it on. */
+const SPACING = { gapMs: 1_100, forMs: 3_600_000 };
 const RETRY_MS = 500;
 const REFUSED_RETRY_MS = 2_000;
 /** Two accepted beats that are further apart leave a gap. */
@@ -35,6 +35,7 @@ export class Beater {
   /** This run has sent a beat, perhaps by an earlier daemon. */
   #hasBeaten = false;
   #isEnrolled = false;
+  #spacedUntilMs = Number.NEGATIVE_INFINITY;
   /** What the next beat replaces; `null` until that was read. */
   #last: { readonly version: string | null; readonly number: number } | null = null;
   /** A beat whose answer was lost. It is sent again as it is, so that it is known if it lands late. */
@@ -69,8 +70,9 @@ export class Beater {
 
   /** Sends one beat, and answers the pause before the next. */
   async beat(asked: Pick<Needs, 'interpreters' | 'users'>): Promise<number> {
-    const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + LEAST_GAP_MS - this.#ports.clock.monotonicMs();
-    if (earlyMs > 0) await new Promise<void>((resolve) => this.#ports.timers.after(earlyMs, resolve));
+    const { clock, timers } = this.#ports;
+    const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + SPACING.gapMs - clock.monotonicMs();
+    if (earlyMs > 0 && clock.monotonicMs() < this.#spacedUntilMs) await pause(timers, earlyMs);
     if (!this.#isEnrolled) this.#isEnrolled = await this.#enrol();
     if (!this.#isEnrolled) return this.refusal === null ? RETRY_MS : REFUSED_RETRY_MS;
     this.#last ??= await this.#readLast();
@@ -80,14 +82,17 @@ export class Beater {
     const write = this.#pending ?? (await this.#compose(this.#last.version, this.#last.number + 1, asked));
     const result = await attemptWrite(this.#ports.bucket, write);
     this.#pending = result.kind === 'unsettled' ? write : null;
-    if (result.kind === 'unsettled') return RETRY_MS;
+    if (result.kind === 'unsettled') {
+      this.#spacedUntilMs = clock.monotonicMs() + SPACING.forMs;
+      return RETRY_MS;
+    }
     if (result.kind === 'lost') {
       this.#last = null;
       // Before this daemon's first beat, the last one of its predecessor may land late. After it, none can.
       if (this.accepted !== null && result.found !== null) await this.#displaceByBeat();
       return RETRY_MS;
     }
-    const atMs = this.#ports.clock.monotonicMs();
+    const atMs = clock.monotonicMs();
     this.#last = { version: result.version, number: write.record.number };
     this.accepted = { beat: write.record, atMs, steadySinceMs: atMs - this.steadyMs() };
     if (!this.#hasBeaten) await this.#remember();

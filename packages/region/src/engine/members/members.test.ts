@@ -65,7 +65,6 @@ test('beats whose answers are lost, or which land late, displace nobody', async 
 
 test("a restarted daemon goes on, also when its predecessor's last beat lands after it has read", async () => {
   const { bench, web1, one } = await two();
-  await bench.pass(1_000);
   bench.bucket.mishaps.set('beats/web1', ['late', 'late']);
   await one.members.beatNow();
   one.stop();
@@ -159,7 +158,7 @@ test('a daemon replaces an own beat that it cannot read', async () => {
   assert.equal((await bench.start(web1)).members.standing(), 'present');
 });
 
-test('urgent beats keep to one write a second for a key, as R2 demands, and the pace returns', async () => {
+test('after R2 has refused a beat, urgent ones keep to one write a second, and the pace returns', async () => {
   const { bench, one } = await two();
   await bench.pass(2_000);
   const [written, refused]: [number[], number[]] = [[], []];
@@ -170,9 +169,14 @@ test('urgent beats keep to one write a second for a key, as R2 demands, and the 
     (isEarly ? refused : written).push(nowMs);
     return isEarly;
   };
-  void one.members.beatNow();
-  await bench.pass(300);
-  void one.members.beatNow();
-  await bench.pass(60_000);
-  assert.deepEqual([written.length, refused.length], [13, 0]);
+  const hurryTwice = async (): Promise<number[]> => {
+    void one.members.beatNow();
+    await bench.pass(300);
+    void one.members.beatNow();
+    await bench.pass(60_000);
+    return [written.splice(0).length, refused.splice(0).length];
+  };
+  assert.deepEqual(await hurryTwice(), [14, 1]);
+  await bench.pass(4_000);
+  assert.equal((await hurryTwice())[1], 0);
 });
