@@ -11,7 +11,10 @@ import type { World } from './world/world.ts';
 export interface HomeScenario {
   readonly target: string;
   /** `leaves`: for another machine. `returns`: it leaves, cannot flush, and arrives under the same stamp. */
-  readonly moves: readonly { readonly atMs: number; readonly what: 'leaves' | 'returns' | 'arrives' }[];
+  readonly moves: readonly {
+    readonly atMs: number;
+    readonly what: 'leaves' | 'returns' | 'arrives' | 'arrives-down';
+  }[];
   /** What the claim says after a boot: its own data counts, a copy must arrive, or the service is gone. */
   readonly afterBoot?: 'here' | 'arrives' | 'elsewhere';
   /** How the package that arrives behaves; a good one by default. */
@@ -24,7 +27,7 @@ export const ARRIVAL_MS = 2_500;
 const READ_MS = 300;
 const ATTEMPTS = 3;
 
-type Task = 'leave' | 'release' | 'take' | 'arrive';
+type Task = 'leave' | 'release' | 'take' | 'arrive' | 'deliver';
 
 /** A stand-in for the claims: it keeps a standing, and asks each engine for what is still to be done. */
 export class StandInHome {
@@ -99,10 +102,10 @@ export class StandInHome {
 
   #wish(what: HomeScenario['moves'][number]['what']): void {
     const { kind } = this.#standing;
-    if (what === 'arrives') {
+    if (what === 'arrives' || what === 'arrives-down') {
       const isAway =
         this.#tasks.length === 0 ? kind === 'elsewhere' || kind === 'unclaimed' : this.#tasks.at(-1) === 'release';
-      if (isAway) this.#tasks.push('take', 'arrive');
+      if (isAway) this.#tasks.push('take', what === 'arrives' ? 'arrive' : 'deliver');
     } else if (kind === 'here') {
       this.#set({ kind: 'moving', stamp: this.#stamp });
       this.#tasks.push('leave', what === 'leaves' ? 'release' : 'arrive');
@@ -128,6 +131,7 @@ export class StandInHome {
   async #do(task: Task, moves: MovesApi): Promise<boolean> {
     const { target } = this.#scenario;
     if (task === 'arrive') return this.#arrive(moves);
+    if (task === 'deliver') return this.#deliver(moves);
     if (task === 'release') this.#set({ kind: 'elsewhere', machine: 'web2' });
     if (task === 'take') this.#take();
     if (task !== 'leave') return true;
@@ -136,14 +140,28 @@ export class StandInHome {
     return left.ok;
   }
 
+  #prepare(moves: MovesApi): ReturnType<MovesApi['prepare']> {
+    const release = sealedFor(this.#plan);
+    return moves.prepare(this.#scenario.target, () => {
+      this.#world.releases.set(release.release, release);
+      return Promise.resolve(ok({ plan: this.#plan, release }));
+    });
+  }
+
+  async #deliver(moves: MovesApi): Promise<boolean> {
+    const { state } = this.#plan;
+    // A copy carries no owner claim.
+    this.#world.stateOf(this.#scenario.target).claim = null;
+    if (!(await this.#prepare(moves)).ok) return false;
+    if (state !== null && !(await moves.delivered(this.#scenario.target, this.#stamp, state)).ok) return false;
+    this.#set({ kind: 'here', stamp: this.#stamp });
+    return true;
+  }
+
   async #arrive(moves: MovesApi): Promise<boolean> {
     const { target } = this.#scenario;
     const world = this.#world;
-    const release = sealedFor(this.#plan);
-    const subject = await moves.prepare(target, () => {
-      world.releases.set(release.release, release);
-      return Promise.resolve(ok({ plan: this.#plan, release }));
-    });
+    const subject = await this.#prepare(moves);
     if (!subject.ok) return false;
     world.moved(target, 'asked');
     const arrived = await moves.arrive(target, { stamp: this.#stamp, subject: subject.value, withinMs: ARRIVAL_MS });

@@ -164,6 +164,23 @@ test('a machine that never ran a service takes it, and restarts, deploys and rol
   assert.equal(read.kind === 'seen' && read.value.wanted, 'down');
 });
 
+test('I15: a service that moved while it was down starts only on the data that came', async () => {
+  const first = { ...moving(ROWS, [{ atMs: 10, what: 'arrives-down' }]), deploys: [] };
+  const crashes = (await pointsOf(first)).map((crashAt) => ({ ...first, crashAt }));
+  for (const scenario of [first, ...crashes, moving(ROWS, [LEAVES, { atMs: 900, what: 'arrives-down' }])]) {
+    const simulation = await ran(scenario);
+    const { world } = simulation;
+    const up = (operationId: string) => ending(simulation, { ...asked, kind: 'up', ref: null, operationId });
+    const other = { ...structuredClone(world.stateOf('app')), id: 'state-of-another' };
+    const attach = world.detach('app');
+    assert.equal(await up('empty'), 'state-gone');
+    world.detach('app', other);
+    assert.equal(await up('other'), 'state-gone');
+    attach();
+    assert.equal(await up('own'), 'admitted');
+  }
+});
+
 test('an arrival that fails does so in time, with every process gone and nothing to bring back', async () => {
   for (const behaviour of ['exits-at-start', 'says-failed', 'never-active', 'exits-after-grant'] as const) {
     for (const shape of [SEVERAL, GATED]) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EnginePorts } from '@idunn/authority';
-import { seen } from '@idunn/kernel';
+import { seen, unknown } from '@idunn/kernel';
 import { oneWriter } from './checkers/one-writer.ts';
 import { sameState } from './checkers/same-state.ts';
 import { BACKUPS } from './ports/restore.ts';
@@ -149,9 +149,74 @@ for (const [what, shape] of [
   });
 }
 
+test('the marker says that a program runs from its admission until down', async () => {
+  const { sim, world, run } = await serving(GATED);
+  const root = world.stateOf('app');
+  await sim.pass(2_000);
+  assert.equal(root.inUseAt, root.claim?.highestEpoch);
+  await run({ kind: 'down' });
+  await sim.pass(10);
+  assert.equal(root.inUseAt, undefined);
+});
+
+/** The disk goes while a migration runs that then fails. */
+async function undoingWithoutDisk() {
+  const { sim, world, submit } = await serving({ stores: 1, routed: true, migration: { fails: 'hanging' } });
+  await sim.pass(2_000);
+  const steps = () => world.ledger.of('migration').map(({ step }) => step);
+  await submit({ ...UP, ref: `${UP.ref}!` });
+  await sim.time.run(() => steps().includes('began'), sim.time.nowMs + 10_000);
+  const { inUseAt, claim } = world.stateOf('app');
+  assert.notEqual(inUseAt, claim?.highestEpoch, 'a migration may replace a database');
+  const attach = world.detach('app');
+  await sim.pass(30_000);
+  assert.equal(steps().includes('put-back'), false);
+  return { sim, world, steps, attach };
+}
+
+test('I15: a failed migration is undone on its own disk, when that is back', async () => {
+  const { sim, world, steps, attach } = await undoingWithoutDisk();
+  sim.crash('while the undo waits');
+  await sim.pass(3_000);
+  attach();
+  await sim.pass(40_000);
+  const serves = world.processes.get(world.named('app')?.activation ?? '')?.alive;
+  assert.deepEqual([steps().includes('put-back'), serves, sameState(world), sim.faults], [true, true, [], []]);
+});
+
+test('an undo whose disk is lost gives way to a restore', async () => {
+  const { sim } = await undoingWithoutDisk();
+  const command = { ...RESTORE, target: 'app', operationId: 'op', actor: 'ops', tenant: 'local' };
+  const taken = await sim.ask((engine) => engine.submit(command));
+  assert.ok(taken.ok);
+  assert.equal((await sim.resultOf(taken.value.transaction)).outcome, 'done');
+});
+
+test('a root that stays unreadable opens an incident', async () => {
+  let isBroken = false;
+  const ports = (given: EnginePorts): EnginePorts => ({
+    ...given,
+    lease: {
+      ...given.lease,
+      look: async (state) => (!isBroken && (await given.lease.look?.(state))) || unknown('EIO'),
+    },
+  });
+  const { sim, incidents } = await serving(GATED, {}, { ports });
+  isBroken = true;
+  await sim.pass(3_000);
+  assert.deepEqual(await incidents(), []);
+  await sim.pass(9_000);
+  assert.deepEqual(await incidents(), ['lease-row-unreadable']);
+  isBroken = false;
+  await sim.pass(6_000);
+  assert.deepEqual(await incidents(), []);
+});
+
 test('I15: the checker finds an engine that takes every root for the known state', async () => {
-  const sight = { id: 'state-1', owner: null, epoch: null, hasStores: true, lacks: [], places: {}, isOutdated: false };
-  const ports = (given: EnginePorts) => ({ ...given, lease: { ...given.lease, look: async () => seen(sight) } });
+  const sight = { id: 'state-1', owner: null, epoch: null, hasStores: true, lacks: [], places: {} };
+  const marker = { isOutdated: false, isInUse: false };
+  const look = async () => seen({ ...sight, ...marker });
+  const ports = (given: EnginePorts) => ({ ...given, lease: { ...given.lease, look } });
   const { world } = await bootedWithoutDisk(GATED, {}, { ports });
   assert.notDeepEqual(sameState(world), []);
 });

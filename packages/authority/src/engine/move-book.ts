@@ -1,4 +1,5 @@
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
 import { whyNotPermitted } from '../decisions/checks/permit.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../records/move.ts';
@@ -11,6 +12,7 @@ import type { EngineCore } from './core.ts';
 import { takeInMove } from './move-intake.ts';
 import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
+import { recordDelivery } from './record-delivery.ts';
 
 /** The engine's side of a region's moves: takes them in, and answers when they have come far enough. */
 export class MoveBook implements MovesApi {
@@ -78,6 +80,10 @@ export class MoveBook implements MovesApi {
     const isIdle = held !== null && onDuty(held.value) === null && held.value.queue.length === 0;
     const staged = plan?.route && isIdle ? await ports.route.stage(target, plan.route, []) : null;
     return staged?.ok === false ? staged : ok('staged');
+  }
+
+  delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>> {
+    return recordDelivery(this.#core.reader, target, stamp, state).finally(() => this.#actorOf(target).invalidate());
   }
 
   async arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>> {

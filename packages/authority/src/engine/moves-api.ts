@@ -1,5 +1,5 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { Plan, SealedRelease, StateContract } from '@idunn/release';
 import type { ArriveRequest } from '../records/move.ts';
 import type { Deployable } from '../records/replica.ts';
 
@@ -37,6 +37,8 @@ export interface MovesApi {
   prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>>;
   /** Starts the helpers that an arrival needs, and has the proxy validate its route. Nothing is served by it. */
   stage(target: string, subject: Deployable): Promise<Outcome<'staged'>>;
+  /** The data that was installed under `stamp` becomes the known state. An arrival does that by itself. */
+  delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>>;
   /** Answers once the program is admitted, or every process is gone. `startMs`: from its launch to its Ready. */
   arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>>;
   /** Answers once nothing of the target can write. */

@@ -27,7 +27,8 @@ export async function perform(context: Performing, effect: Effect, states?: Stat
   try {
     const gone = states !== undefined && isGuarded(effect) ? await states.before(context.target, effect) : null;
     if (gone !== null) return refused(gone);
-    return await carryOut(context, effect);
+    if (effect.kind !== 'replace-state' || states === undefined) return await carryOut(context, effect);
+    return await replaceKnownState(context, effect, states);
   } catch (fault) {
     rethrowSilence(fault);
     const said = fault instanceof Error ? fault.message : String(fault);
@@ -286,17 +287,27 @@ async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
+  if (effect.kind === 'replace-state') return machine.restore.replace({ ...effect.request, plan }, signal);
+  const request = { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true };
+  const verified = await machine.restore.verify(request, signal);
   // On a new machine nothing has made the root. Only an operator's restore may, because it does not begin empty.
-  if (effect.kind === 'verify-backup' && plan.state && (await machine.lease.look?.(plan.state))?.kind === 'absent') {
-    const made = await machine.lease.mark?.(plan.state, 'anew');
-    if (made?.ok === false) return made;
-  }
-  return effect.kind === 'verify-backup'
-    ? machine.restore.verify(
-        { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true },
-        signal,
-      )
-    : machine.restore.replace({ ...effect.request, plan }, signal);
+  if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
+  const made = await machine.lease.mark?.(plan.state, 'anew');
+  return made?.ok === false ? made : verified;
+}
+
+/** The disk may also go while the backup is unpacked. Then the restore is repeated when it is back. */
+async function replaceKnownState(
+  context: Performing,
+  effect: EffectOf<'replace-state'>,
+  states: StateQuestions,
+): Promise<Outcome<unknown>> {
+  const { state } = await planOf(context, effect);
+  const gone = await states.beforeUndo(context.target, state);
+  if (gone !== null) return refused(gone);
+  const replaced = await restore(context, effect);
+  const went = await states.beforeUndo(context.target, state);
+  return went === null ? replaced : refused(went);
 }
 
 async function autopsy(

@@ -1,6 +1,6 @@
 import { type Digest, type Evidence, type Refusal, refusal, seen } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { hadState, isDelivered, whyStateGone } from '../decisions/state/judge.ts';
+import { hadState, isDelivered, markingOf, whyOtherState, whyStateGone } from '../decisions/state/judge.ts';
 import { asksForNewState, isAboutToStart } from '../decisions/state/steps.ts';
 import type { Effect } from '../decisions/steps/effects.ts';
 import type { CommonEvidence, StateEvidence } from '../decisions/steps/evidence.ts';
@@ -44,6 +44,23 @@ export class StateCheck implements StateQuestions {
     return state === null ? null : refusalOf(state, await this.look(target, state, 'watch'));
   }
 
+  async beforeUndo(target: string, state: StateContract | null): Promise<Refusal | null> {
+    const { ports } = this.#core;
+    const { lease } = machineFor(ports, target);
+    const actor = this.#actors.get(target);
+    if (state === null || actor?.head?.request.kind === 'restore') return null;
+    const found = await (lease.look?.(state) ?? lookAtClaim(lease, state));
+    // An exchange that has begun cannot be looked at, and must be finished.
+    if (found.kind === 'unknown' || !actor?.record) return null;
+    const sight = found.kind === 'seen' ? found.value : null;
+    return whyOtherState({
+      target: actor.record.value,
+      root: state.root,
+      sight,
+      readsMarker: lease.look !== undefined,
+    });
+  }
+
   async evidence(tx: TransactionRecord, state: StateContract, rows: CommonEvidence['rows']): Promise<StateEvidence> {
     const actor = this.#actors.get(tx.target);
     const last = (actor && this.#memory.get(actor)?.last) ?? NOT_SEEN;
@@ -84,7 +101,10 @@ export class StateCheck implements StateQuestions {
     if (sight.lacks.length > 0) {
       // The marker is that of a removed target, and this one never had those stores.
       if (use === 'prepare-lease') await lease.mark?.(state, 'accept');
-    } else if (sight.isOutdated && sight.owner === owner && !isDelivered(facts)) await lease.mark?.(state, 'update');
+    } else if (sight.owner === owner && !isDelivered(facts)) {
+      const marking = markingOf(sight, use === 'watch' ? record : null);
+      if (marking !== null) await lease.mark?.(state, marking);
+    }
     return finding;
   }
 
@@ -102,13 +122,16 @@ export class StateCheck implements StateQuestions {
   }
 }
 
-const refusalOf = ({ root }: StateContract, { gone, unread }: StateFinding): Refusal | null =>
-  unread === null ? gone : refusal('lease-row-unreadable', `The state root ${root} cannot be read: ${unread}.`);
+export const whyUnread = ({ root }: StateContract, because: string): Refusal =>
+  refusal('lease-row-unreadable', `The state root ${root} cannot be read: ${because}.`);
+
+const refusalOf = (state: StateContract, { gone, unread }: StateFinding): Refusal | null =>
+  unread === null ? gone : whyUnread(state, unread);
 
 async function lookAtClaim(lease: LeasePort, state: StateContract): Promise<Evidence<StateSight>> {
   const claim = await lease.readClaim(state);
   if (claim.kind === 'unknown') return claim;
   const owner = claim.kind === 'seen' ? `${claim.value.fleet}/${claim.value.target}` : null;
   const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
-  return seen({ id: null, owner, epoch, hasStores: false, lacks: [], places: {}, isOutdated: false });
+  return seen({ id: null, owner, epoch, hasStores: false, lacks: [], places: {}, isOutdated: false, isInUse: false });
 }

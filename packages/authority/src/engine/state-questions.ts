@@ -27,6 +27,8 @@ export interface StateQuestions {
   before(target: string, effect: GuardedEffect): Promise<Refusal | null>;
   /** Why nothing may copy the state or run a command on it now; `null` if it may. */
   whyNot(target: string, state: StateContract | null): Promise<Refusal | null>;
+  /** Why a migration's backup is not put back: the root holds another state. An operator's restore may go anywhere. */
+  beforeUndo(target: string, state: StateContract | null): Promise<Refusal | null>;
   /** For a decision. It looks again only when planning, or when something is amiss. */
   evidence(tx: TransactionRecord, state: StateContract, rows: CommonEvidence['rows']): Promise<StateEvidence>;
 }

@@ -2,12 +2,16 @@ import { whyNotClaimed } from '../decisions/region/home.ts';
 import { lastServed, onDuty } from '../records/target.ts';
 import type { TargetActor } from './actor.ts';
 import { type EngineCore, readOn } from './core.ts';
-import type { StateCheck } from './state-check.ts';
+import type { Causes } from './incident-book.ts';
+import { type StateCheck, whyUnread } from './state-check.ts';
 
 const LOOK_EVERY_MS = 2_000;
-/** In a large fleet the rounds come less often, so that they stay cheap. */
-const MS_PER_STATE = 20;
-const UNSURE = new Set(['state-gone'] as const);
+/** Handovers use the same thread of the lease driver, so a round is spread out. In a large fleet it takes longer. */
+const SLICE = 10;
+const SLICE_EVERY_MS = 200;
+/** A disk may be slow for a moment. */
+const UNREADABLE_AFTER_MS = 6_000;
+const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
 
 /** Opens an incident when the state of a service is detached, replaced or mounted over. No event tells of that. */
 export class StateWatch {
@@ -17,6 +21,8 @@ export class StateWatch {
   readonly #watched = new Set<TargetActor>();
   /** Those whose look of an earlier round has not ended. */
   readonly #busy = new Set<TargetActor>();
+  /** Since when a root cannot be read, in monotonic milliseconds. */
+  readonly #unreadSince = new WeakMap<TargetActor, number>();
   #cancelTimer: (() => void) | null = null;
 
   constructor(core: EngineCore, check: StateCheck) {
@@ -28,9 +34,7 @@ export class StateWatch {
   async lookAt(actor: TargetActor | undefined): Promise<void> {
     if (actor === undefined || this.#core.stopped) return;
     await this.#look(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));
-    if (this.#cancelTimer !== null || this.#watched.size === 0 || this.#core.stopped) return;
-    const everyMs = Math.max(LOOK_EVERY_MS, this.#watched.size * MS_PER_STATE);
-    this.#cancelTimer = this.#core.ports.timers.after(everyMs, () => this.#round());
+    this.#schedule();
   }
 
   /** For a status, which must not be older than its question. It does not wait for a machine that falls silent. */
@@ -43,13 +47,23 @@ export class StateWatch {
     this.#cancelTimer?.();
   }
 
-  #round(): void {
-    this.#cancelTimer = null;
-    for (const actor of this.#watched) {
-      if (this.#busy.has(actor)) continue;
+  #schedule(): void {
+    if (this.#cancelTimer !== null || this.#watched.size === 0 || this.#core.stopped) return;
+    const slices = Math.ceil(this.#watched.size / SLICE);
+    const restMs = Math.max(SLICE_EVERY_MS, LOOK_EVERY_MS - (slices - 1) * SLICE_EVERY_MS);
+    this.#cancelTimer = this.#core.ports.timers.after(restMs, () => this.#round([...this.#watched]));
+  }
+
+  #round(due: readonly TargetActor[]): void {
+    const rest = due.slice(SLICE);
+    const { timers } = this.#core.ports;
+    this.#cancelTimer = rest.length === 0 ? null : timers.after(SLICE_EVERY_MS, () => this.#round(rest));
+    for (const actor of due.slice(0, SLICE)) {
+      if (this.#busy.has(actor) || !this.#watched.has(actor)) continue;
       this.#busy.add(actor);
       void this.lookAt(actor).then(() => this.#busy.delete(actor));
     }
+    this.#schedule();
   }
 
   async #look(actor: TargetActor): Promise<void> {
@@ -67,8 +81,21 @@ export class StateWatch {
     // The look after a `down` still notes the stores as the program has left them.
     const found = machines?.of(target)?.isHeard === false ? null : await this.#check.look(target, plan.state, 'watch');
     if (this.#core.stopped) return;
-    const gone = isOnDuty() ? (found?.gone ?? null) : null;
-    const causes = new Map(gone === null ? [] : [['state-gone', gone.reason] as const]);
-    incidents.report(target, causes, 'state', isOnDuty() && found?.unread !== null ? UNSURE : undefined);
+    const unread = isOnDuty() ? (found?.unread ?? null) : null;
+    if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
+    this.#unreadSince.delete(actor);
+    if (!isOnDuty()) return incidents.report(target, new Map(), 'state');
+    // Its machine is silent.
+    if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
+    incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
+  }
+
+  #reportUnread(actor: TargetActor, reason: string): void {
+    const nowMs = this.#core.ports.clock.monotonicMs();
+    const sinceMs = this.#unreadSince.get(actor) ?? nowMs;
+    this.#unreadSince.set(actor, sinceMs);
+    const isLasting = nowMs - sinceMs >= UNREADABLE_AFTER_MS;
+    const causes: Causes = new Map(isLasting ? [['lease-row-unreadable', reason]] : []);
+    this.#core.incidents.report(actor.target, causes, 'state', UNSURE);
   }
 }

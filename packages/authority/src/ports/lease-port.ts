@@ -60,13 +60,16 @@ export interface StateSight {
   readonly places: Readonly<Record<string, string>>;
   /** The marker is missing, or describes the stores as they were earlier. */
   readonly isOutdated: boolean;
+  /** The marker says that a program runs under this claim. A database that is replaced then counts as gone. */
+  readonly isInUse: boolean;
 }
 
 /**
- * `update` notes the stores that are there, and changes nothing while one is gone. `accept` also forgets those that are
- * gone. `anew` also makes the root, and lets lease rows that are gone be made again.
+ * `update` notes the stores that are there, and changes nothing while one is gone. `running` and `stopped` do the same,
+ * and set `isInUse`. `accept` forgets the stores that are gone. `anew` also makes the root, and lets lease rows that
+ * are gone be made again.
  */
-export type Marking = 'update' | 'accept' | 'anew';
+export type Marking = 'update' | 'running' | 'stopped' | 'accept' | 'anew';
 
 /** The write lease where the writes go. */
 export interface LeasePort {

@@ -46,8 +46,10 @@ export type Admission = z.infer<typeof admissionSchema>;
 
 /** The state that a target has had. */
 const knownStateSchema = z.strictObject({
-  /** Of its marker; `null` where the driver keeps none. */
-  id: nameSchema.nullable(),
+  /** Of its marker; `null` where the driver keeps none. Absent if the state is known by its owner claim alone. */
+  id: nameSchema.nullable().exactOptional(),
+  /** A region delivered it under this stamp, while the service was down. */
+  stamp: epochSchema.exactOptional(),
   /** Its owner claim has had at least this epoch. One with less lies in an earlier copy. */
   epoch: epochSchema.exactOptional(),
   /** Who gave up the state before it, with `--new-state`. */

@@ -8,12 +8,14 @@ import type { AdoptionMeans, RequestOf } from './means.ts';
 
 /** Gives the unit the writes that were made under Idunn. */
 export async function returnState(
-  { ground, drivers }: AdoptionMeans,
+  { ground, drivers, engine }: AdoptionMeans,
   request: RequestOf<'return'>,
   signal: AbortSignal,
 ): Promise<Outcome<{ readonly keptIn: readonly string[] }>> {
   const { target, id, root, stores, dryRun } = request;
   const served = await new BackupKeeper(ground, drivers).servedPlan(target);
+  const gone = await engine.whyStateGone(target, served?.state ?? null);
+  if (gone !== null) return refused(gone);
   const change = changeOf(request, served?.state ?? null);
   if (change !== null) {
     const remedy = 'Roll back to a build with the state of the adoption, or keep Idunn with idunn adopt UNIT --finish.';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -9,6 +9,7 @@ import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kern
 import { releaseDirectory } from '@idunn/release';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../ground.ts';
+import { readRecord } from '../records.ts';
 import { bindingFor, put } from '../testing/package-machines.ts';
 import { backUpFleet } from './backup.ts';
 import { checkFleet } from './records.ts';
@@ -57,6 +58,14 @@ test('a backup from before the region brings back no unclaimed service, batch or
   const sessions = await back.list(login.space, login.kind, { limit: 1 });
   await back.close();
   assert.deepEqual([batches, sessions], [[], []]);
+
+  // On a new machine the target still expects a state, though its record had no id for it.
+  rmSync(releaseDirectory(directories.releases, release), { recursive: true });
+  assert.equal(must(await restoreFleet(site, order)).resumes, false);
+  const anew = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  const target = await readRecord(anew, 'target', 'app');
+  await anew.close();
+  assert.deepEqual([target?.admitted, target?.state], [null, {}]);
 
   put(binding, `node = "raven"\n${local}`);
   assert.equal(must(await restoreFleet(site, order)).targets[0]?.machine, 'raven');

@@ -127,11 +127,12 @@ const hasRelease = async (store: RecordStore, releases: string): Promise<boolean
 async function forgetDeployments(store: RecordStore): Promise<void> {
   const mutations: Mutation[] = [];
   for (const { target, machine, state } of await listRecords(store, 'target', null)) {
-    const id = state?.id ?? null;
-    if (id === null || machine !== MACHINE || target === OBSERVER_TARGET) continue;
+    if (machine !== MACHINE || target === OBSERVER_TARGET) continue;
+    const plan = (await servedLast(store, target))?.plan;
     // A region brings the data of its services itself.
-    if ((await servedLast(store, target))?.plan.region !== undefined) continue;
-    const next = { ...blankTarget(target, machine), state: { id } };
+    if (plan?.region !== undefined || (state === undefined && !plan?.state)) continue;
+    // A record of an earlier version has no id. Then the owner claim must be there.
+    const next = { ...blankTarget(target, machine), state: state?.id ? { id: state.id } : {} };
     mutations.push({ key: keyOf('target', target), expect: 'absent', next: next as unknown as RecordValue });
   }
   await forget(

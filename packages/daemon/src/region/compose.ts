@@ -13,7 +13,7 @@ import type { RegionMeans, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
 import { createPackages, type PackageService } from './packages.ts';
 import type { RegionPackages } from './packages-port.ts';
-import { createServices } from './services.ts';
+import { answered, createServices } from './services.ts';
 import { applicantOf, bucketSettings, LAST_COPY_MS } from './site.ts';
 import { createTraffic } from './traffic.ts';
 import { OwnTroubles } from './troubles.ts';
@@ -85,10 +85,30 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
       });
     },
   });
+  const install: typeof copies.install = async (service, request) => {
+    const installed = await copies.install(service, request);
+    // Requests wait for a service that runs, and its arrival records the state anyway.
+    const runs = region.claims().some((claim) => claim.service === service && claim.wanted === 'running');
+    const kept = installed.ok && !runs ? (await packages.storesOf(service))?.state : null;
+    if (!kept) return installed;
+    const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept));
+    return recorded.ok ? installed : recorded;
+  };
   const { store } = ground;
   const machine = thisMachine(means, () => region.claims());
   const region: Region = createRegion(
-    { clock, timers, ids, store, bucket: own.bucket, copies, services, packages, traffic, machine },
+    {
+      clock,
+      timers,
+      ids,
+      store,
+      bucket: own.bucket,
+      copies: { ...copies, install },
+      services,
+      packages,
+      traffic,
+      machine,
+    },
     optionsOf(ground, self.value),
   );
 

@@ -19,6 +19,7 @@ function bench(changes: Partial<MovesApi> = {}, sealing: Promise<unknown> = Prom
       await seal();
       return ok({} as Deployable);
     },
+    delivered: async () => ok('recorded'),
     stage: () => note('stage', 'staged'),
     arrive: () => note('arrive', { startMs: 7 }),
     leave: () => note('leave', 'left'),

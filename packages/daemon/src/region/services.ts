@@ -56,5 +56,5 @@ export function createServices({ engine: { moves }, sealPackage }: ServicesMeans
 }
 
 /** A record store that fails says nothing about what was begun; the region asks again. */
-const answered = <T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+export const answered = <T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> =>
   work().catch((fault: unknown) => refused(refusal('intake-uncertain', String(fault))));

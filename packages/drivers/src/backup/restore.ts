@@ -52,7 +52,8 @@ export class Restorer {
     const unpacked = await this.unpack(request, signal);
     const manifest = this.#waiting.get(id);
     if (!unpacked.ok || manifest === undefined) return unpacked;
-    const cramped = whyNoRoomBeside(stateOf(plan), this.#means.scratch.pathOf(id), manifest);
+    const state = stateOf(plan);
+    const cramped = isThere(state.root) ? whyNoRoomBeside(state, this.#means.scratch.pathOf(id), manifest) : null;
     // A trial: the rows are written again once their epoch is decided.
     const ready = cramped === null ? await this.#writeRows(request, manifest, signal) : refused(cramped);
     if (!ready.ok) await this.discard(id);
@@ -61,7 +62,8 @@ export class Restorer {
 
   async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const state = stateOf(plan);
-    const immovable = whyImmovable(state);
+    // A missing root is made once the backup has passed.
+    const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
     const verified = await verifyBackup(this.#means.scratch, { id, file, state }, signal);
     if (!verified.ok) return verified;

@@ -14,6 +14,8 @@ const storeNoteSchema = z.object({
   directory: z.exactOptional(
     z.object({ identity: z.string(), isMount: z.boolean(), names: z.array(z.string().regex(/^[^/\0]+$/)) }),
   ),
+  /** Of a database: which file it was. */
+  file: z.exactOptional(z.string()),
 });
 export type StoreNote = z.infer<typeof storeNoteSchema>;
 
@@ -22,6 +24,8 @@ const markerSchema = z.object({
   id: z.string().regex(/^[\w-]{1,64}$/),
   /** The stores that had content, by their path. */
   stores: z.record(z.string(), storeNoteSchema),
+  /** The root directory and the claim's epoch of the program that runs. Another start, or a copy, has others. */
+  run: z.exactOptional(z.string()),
 });
 export type StateMarker = z.infer<typeof markerSchema>;
 
@@ -36,10 +40,10 @@ export function readMarker(root: string): StateMarker | null {
 }
 
 /** Atomic and durable. Answers the id, which is a new one for `null`. */
-export function writeMarker(root: string, known: string | null, stores: StateMarker['stores']): string {
+export function writeMarker(root: string, known: string | null, stores: StateMarker['stores'], run?: string): string {
   const id = known ?? `state-${randomUUID().replaceAll('-', '').slice(0, 16)}`;
   const file = join(root, MARKER_FILE);
-  const marker: StateMarker = { schema: 'idunn.state-marker/v1', id, stores };
+  const marker: StateMarker = { schema: 'idunn.state-marker/v1', id, stores, ...(run !== undefined && { run }) };
   writeDraft(`${file}.draft`, `${JSON.stringify(marker)}\n`);
   renameSync(`${file}.draft`, file);
   syncDirectory(root);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { StateSight } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
+import { writeOwnerClaim } from './claim-file.ts';
 import { markState, StateLooks } from './state-marks.ts';
 
 const NO_MOUNT = spawnSync('unshare', ['--mount', 'true']).status === 0 ? false : 'it needs the right to mount';
@@ -65,6 +66,39 @@ test('a store that is deleted or cut to nothing stays gone until that is accepte
   assert.deepEqual(look().lacks, [`${database} is an empty file, and had content`, `${uploads} is missing`]);
   assert.deepEqual(markState(state, 'accept'), { ok: true, value: first.id });
   assert.deepEqual(look().lacks, []);
+});
+
+test('a database that is replaced beneath a running program stays gone until it is back or accepted', (t) => {
+  const { work, state, database, look } = marked(t);
+  markState(state, 'running');
+  renameSync(database, join(work, 'aside'));
+  writeFileSync(database, 'empty tables');
+  for (const marking of ['update', 'running', 'stopped'] as const) markState(state, marking);
+  assert.match(look().lacks.join(), /app.db was replaced by another file/);
+  renameSync(join(work, 'aside'), database);
+  assert.deepEqual(look().lacks, []);
+  renameSync(database, join(work, 'aside'));
+  writeFileSync(database, 'empty tables');
+  markState(state, 'anew');
+  assert.deepEqual(look().lacks, []);
+});
+
+test('a database may be replaced by a start, while the program is stopped, and in a copy of the root', (t) => {
+  const { work, state, database, look } = marked(t);
+  const replace = (): readonly string[] => {
+    writeFileSync(join(work, 'next'), 'rows');
+    renameSync(join(work, 'next'), database);
+    return look().lacks;
+  };
+  markState(state, 'running');
+  cpSync(state.root, join(work, 'bigger'), { recursive: true });
+  assert.deepEqual(look({ root: join(work, 'bigger') }).lacks, []);
+  const claim = { schema: 'idunn.owner-claim/v1', fleet: 'f', target: 'app', stateId: 'app', highestEpoch: 2 } as const;
+  assert.ok(writeOwnerClaim(state, claim, null).ok);
+  assert.deepEqual(replace(), []);
+  markState(state, 'running');
+  markState(state, 'stopped');
+  assert.deepEqual(replace(), []);
 });
 
 test('a program may delete its uploads, and a recipe may add or drop a store', (t) => {

@@ -9,7 +9,7 @@ import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';
 import { leaseCarriers } from './lease-carriers.ts';
 import { MARKER_FILE, readMarker, type StateMarker, writeMarker } from './marker-file.ts';
-import { statusOf, surveyStore } from './store-survey.ts';
+import { identityOf, statusOf, surveyStore } from './store-survey.ts';
 
 const REMEMBERED_ROOTS = 10_000;
 const RESTORING = 'a restore is exchanging its stores';
@@ -48,17 +48,33 @@ function printOf({ root, stores }: StateContract): string | null {
   if (top?.isDirectory() !== true) return null;
   const parts = [{ kind: 'marker', path: MARKER_FILE }, ...stores].map(({ kind, path }) => {
     const status = kind === 'postgres' ? undefined : statusOf(join(root, path));
-    return [path, status?.dev, status?.ino, kind === 'sqlite' ? status?.size === 0n : status?.ctimeNs];
+    return [
+      path,
+      status?.dev,
+      status?.ino,
+      status?.birthtimeNs,
+      kind === 'sqlite' ? status?.size === 0n : status?.ctimeNs,
+    ];
   });
   return [top.dev, top.ino, top.ctimeNs, ...parts].join();
 }
 
-function survey({ root, stores: declared }: StateContract): { sight: StateSight; stores: StateMarker['stores'] } {
+interface Survey {
+  readonly sight: StateSight;
+  /** What the marker would say now. */
+  readonly stores: StateMarker['stores'];
+  readonly run: string;
+}
+
+function survey({ root, stores: declared }: StateContract): Survey {
   const top = statSync(root, { bigint: true });
   const [marker, claim] = [readMarker(root), readClaimFile(root)];
   if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
   const local = declared.filter(({ kind }) => kind !== 'postgres');
-  const found = local.map((store) => ({ ...store, ...surveyStore(root, store, marker?.stores[store.path]) }));
+  const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
+  const run = `${identityOf(top, top)}@${epoch}`;
+  const surveyed = { root, status: top, isInUse: marker?.run === run };
+  const found = local.map((store) => ({ ...store, ...surveyStore(surveyed, store, marker?.stores[store.path]) }));
   // Stores that only another build declares keep their notes, because that build may come back.
   const others = Object.entries(marker?.stores ?? {}).filter(
     ([path]) => local.every((store) => store.path !== path) && statusOf(join(root, path)) !== undefined,
@@ -69,13 +85,14 @@ function survey({ root, stores: declared }: StateContract): { sight: StateSight;
   const sight = {
     id: marker?.id ?? null,
     owner: claim.kind === 'seen' ? `${claim.value.fleet}/${claim.value.target}` : null,
-    epoch: claim.kind === 'seen' ? claim.value.highestEpoch : null,
+    epoch,
     hasStores: local.length === 0 || found.some(({ exists }) => exists),
     lacks: found.flatMap(({ lack }) => lack ?? []),
     places: { '.': `${top.dev}:${top.ino}`, ...Object.fromEntries(places) },
     isOutdated: marker === null || !isDeepStrictEqual(stores, marker.stores),
+    isInUse: surveyed.isInUse,
   };
-  return { sight, stores };
+  return { sight, stores, run };
 }
 
 /** As `idunn init` makes it: a workload with a user of its own passes through the directories above. */
@@ -95,9 +112,11 @@ export function markState(state: StateContract, marking: Marking): Outcome<strin
     // The claim lists the databases that had a row, and none of those would be made again.
     const isRowGone = (): boolean => leaseCarriers(state).some(({ path }) => !statusOf(join(root, path))?.size);
     if (marking === 'anew' && isRowGone()) dropOwnerClaim(root);
-    const { sight, stores } = survey(state);
-    const stays = !sight.isOutdated || (marking === 'update' && sight.lacks.length > 0);
-    return ok(stays && sight.id !== null ? sight.id : writeMarker(root, sight.id, stores));
+    const { sight, stores, run } = survey(state);
+    const isInUse = marking === 'update' ? sight.isInUse : marking === 'running';
+    const isCurrent = !sight.isOutdated && isInUse === sight.isInUse;
+    const stays = isCurrent || (marking !== 'accept' && marking !== 'anew' && sight.lacks.length > 0);
+    return ok(stays && sight.id !== null ? sight.id : writeMarker(root, sight.id, stores, isInUse ? run : undefined));
   } catch (error) {
     return refused(refusal('store-unusable', `${join(root, MARKER_FILE)} cannot be written: ${messageOf(error)}.`));
   }

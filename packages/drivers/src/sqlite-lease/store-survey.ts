@@ -28,9 +28,23 @@ export function statusOf(path: string): BigIntStats | undefined {
   }
 }
 
+export interface SurveyedRoot {
+  readonly root: string;
+  readonly status: BigIntStats;
+  /** The notes are of the program that runs now, or ran until one of its stores went. */
+  readonly isInUse: boolean;
+}
+
+/**
+ * Inode numbers are reused at once, so the birth time counts too. Where the system has none, Node gives the time of the
+ * last change in its place. The root shows that: it has changed since its birth.
+ */
+export const identityOf = (status: BigIntStats, root: BigIntStats): string =>
+  root.birthtimeNs === root.ctimeNs ? `${status.ino}` : `${status.ino}:${status.birthtimeNs}`;
+
 /** Compares one store with what the marker noted of it. */
-export function surveyStore(root: string, store: StateStore, noted: StoreNote | undefined): StoreSurvey {
-  const path = join(root, store.path);
+export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNote | undefined): StoreSurvey {
+  const path = join(top.root, store.path);
   const status = statusOf(path);
   if (status === undefined) return { exists: false, ...(noted && { lack: `${path} is missing` }) };
   if (store.kind === 'files' && status.isDirectory()) {
@@ -42,8 +56,12 @@ export function surveyStore(root: string, store: StateStore, noted: StoreNote | 
       throw error;
     }
   }
-  if (status.size > 0n) return { exists: true, note: {} };
-  return { exists: true, ...(noted && { lack: `${path} is an empty file, and had content` }) };
+  if (status.size === 0n) return { exists: true, ...(noted && { lack: `${path} is an empty file, and had content` }) };
+  if (store.kind !== 'sqlite') return { exists: true, note: {} };
+  const file = identityOf(status, top.status);
+  const isReplaced = top.isInUse && (noted?.file ?? file) !== file;
+  const lack = `${path} was replaced by another file while the program ran (--new-state goes on with that file)`;
+  return { exists: true, note: { file }, ...(isReplaced && { lack }) };
 }
 
 /**

@@ -28,8 +28,9 @@ const sight = object({
   lacks: list(text),
   places: byName(text),
   isOutdated: z.boolean(),
+  isInUse: z.boolean(),
 });
-const marking = z.enum(['update', 'accept', 'anew']);
+const marking = z.enum(['update', 'running', 'stopped', 'accept', 'anew']);
 
 export const lease: CallRows<LeasePort> = {
   prepare: { args: z.tuple([state]), answer: outcome(rows), about, turn: 'holds' },

@@ -170,18 +170,24 @@ export function fakeLease(world: World, life: Life): LeasePort {
     // It throws no dice, so that the rounds of the watch leave the course of a seed alone.
     async look(state) {
       if (!life.alive) return silence();
-      const { id = null, claim, rows, file, lacks = false } = rootOf(state);
+      const { id = null, claim, rows, file, lacks = false, inUseAt } = rootOf(state);
       const owner = claim && `${claim.fleet}/${claim.target}`;
       const stores = { hasStores: rows.size + file.size > 0, lacks: lacks ? ['a simulated store is missing'] : [] };
-      return seen({ id, owner, epoch: claim?.highestEpoch ?? null, ...stores, places: {}, isOutdated: id === null });
+      const epoch = claim?.highestEpoch ?? null;
+      return seen({ id, owner, epoch, ...stores, places: {}, isOutdated: id === null, isInUse: inUseAt === epoch });
     },
-    mark: (state, marking) =>
-      life.effect('mark-state', (): Outcome<string> => {
+    mark(state, marking) {
+      const write = (): Outcome<string> => {
         const root = rootOf(state);
-        if (marking !== 'update') delete root.lacks;
+        if (marking === 'accept' || marking === 'anew') delete root.lacks;
+        if (marking !== 'update') root.inUseAt = marking === 'running' ? root.claim?.highestEpoch : undefined;
         root.id ??= world.freshStateId();
         return ok(root.id);
-      }),
+      };
+      // The watch writes these between transactions, so they are no crash points of one.
+      if (marking !== 'running' && marking !== 'stopped') return life.effect('mark-state', write);
+      return life.alive ? Promise.resolve(write()) : silence();
+    },
     sync: () => life.effect('sync', (): Outcome<'durable'> => ok('durable'), { lies: { denied } }),
     readClaim: (state) =>
       life.look(

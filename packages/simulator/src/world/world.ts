@@ -20,6 +20,8 @@ export interface StateRoot {
   id?: string;
   /** A store that had content is gone. */
   lacks?: boolean;
+  /** The marker says that a program runs under the claim of this epoch. */
+  inUseAt?: number | undefined;
   /** Where somebody has copied it. */
   machine?: string;
   /** The last restore that has begun to exchange the stores. */

@@ -92,8 +92,10 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     return persist(state, { migration: { ...migration, step: 'restored' }, cut: earlier });
   }
   const { code, reason, remedy } = answered.outcome.refusal;
+  // It waits for the disk. One that is lost for good must not block the command that gives the service a state again.
+  const awaitsDisk = code === 'state-gone' && e.target.queue.length === 1;
   // A driver that threw may have begun (I10).
-  if (code !== 'restore-unfinished' && code !== 'driver-fault') {
+  if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsDisk) {
     return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
   }
   const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;

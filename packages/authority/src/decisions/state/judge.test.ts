@@ -12,6 +12,7 @@ const OWN: StateSight = {
   lacks: [],
   places: { '.': '8:2' },
   isOutdated: false,
+  isInUse: false,
 };
 const BARE = { id: null, owner: null, epoch: null, hasStores: false };
 const KNOWN = { ...TARGET, state: { id: 'state-1', epoch: 4 } };
@@ -46,6 +47,12 @@ test('a record without an id goes by the owner claim, and a target that never se
   assert.match(why(BARE, { target: TARGET }), /with its owner claim was expected/);
   assert.match(why({ owner: 'home/shop' }, { target: TARGET, owner: 'home/app' }), /of home\/shop, not of home\/app/);
   assert.equal(why(BARE, { target: { ...TARGET, admitted: null } }), 'in place');
+});
+
+test('a record that was restored without an id still expects a state', () => {
+  const target = { ...TARGET, admitted: null, highestEpoch: 0, state: {} };
+  assert.match(why(BARE, { target }), /with its owner claim was expected/);
+  assert.equal(why({}, { target }), 'in place');
 });
 
 test('what a region delivers under a new stamp needs no marker, but it needs its stores', () => {

@@ -1,8 +1,8 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { HomeStanding } from '../../ports/home-port.ts';
-import type { StateSight } from '../../ports/lease-port.ts';
+import type { Marking, StateSight } from '../../ports/lease-port.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
-import { leastEpoch } from '../region/home.ts';
+import { firstEpochOf, leastEpoch } from '../region/home.ts';
 
 export interface StateFacts {
   readonly target: TargetRecord;
@@ -18,35 +18,57 @@ export interface StateFacts {
   readonly owner?: string | undefined;
 }
 
+type RootFacts = Omit<StateFacts, 'home' | 'heldAt'>;
+
 /** A first deployment that failed has served nobody, so its state may be thrown away. */
 export const hadState = (target: TargetRecord): boolean =>
   target.state !== undefined || (target.highestEpoch > 0 && lastServed(target) !== null);
 
-/** The region has put data in place under a new stamp, and no program has taken it over yet. */
+/** The region puts data in place under a new stamp, and that is not the known state yet. */
 export const isDelivered = ({ target, home }: Pick<StateFacts, 'target' | 'home'>): boolean =>
-  onDuty(target) === null && leastEpoch(home) > target.highestEpoch;
+  awaitsDelivery(target, leastEpoch(home));
+
+export const awaitsDelivery = (target: TargetRecord, epoch: number): boolean =>
+  onDuty(target) === null && epoch > Math.max(target.highestEpoch, firstEpochOf(target.state?.stamp ?? 0));
 
 /** Why the root does not hold the state that the target had; `null` if it does, or the target had none (I15). */
 export function whyStateGone(facts: StateFacts): Refusal | null {
   const { target, root, sight, heldAt = {} } = facts;
-  if (!hadState(target)) return null;
-  if (sight === null) return gone(target, `${root} does not exist`);
   // A region's copies carry no marker. The region has checked what it delivered.
-  if (sight.hasStores && isDelivered(facts)) return null;
-  const other = whatElse(facts, sight);
-  if (other !== null) return gone(target, `${root} ${other}`);
-  if (sight.epoch !== null && sight.epoch < (target.state?.epoch ?? 0)) {
-    return gone(target, `${root} holds an earlier copy of it, from before ${target.target} last started`);
-  }
+  if (!hadState(target) || (sight?.hasStores === true && isDelivered(facts))) return null;
+  const other = whyOtherState(facts);
+  if (other !== null || sight === null) return other;
   if (sight.lacks.length > 0) return gone(target, sight.lacks.join(', and '));
   const moved = Object.keys(heldAt).find((path) => (sight.places[path] ?? heldAt[path]) !== heldAt[path]);
   return moved === undefined ? null : replaced(target.target, moved === '.' ? root : `${root}/${moved}`);
 }
 
+/** Like `whyStateGone`, whatever has become of the stores. */
+export function whyOtherState(facts: RootFacts): Refusal | null {
+  const { target, root, sight } = facts;
+  if (!hadState(target)) return null;
+  if (sight === null) return gone(target, `${root} does not exist`);
+  const other = whatElse(facts, sight);
+  if (other !== null) return gone(target, `${root} ${other}`);
+  if (sight.epoch === null || sight.epoch >= (target.state?.epoch ?? 0)) return null;
+  return gone(target, `${root} holds an earlier copy of it, from before ${target.target} last started`);
+}
+
+/**
+ * What is written to the marker of a state that is in place; `null` if nothing. `watched` is the record, for the watch.
+ * A start or a migration may replace a database, so a program counts as running only while nothing is at work.
+ */
+export function markingOf({ isInUse, isOutdated }: StateSight, watched: TargetRecord | null): Marking | null {
+  if (watched !== null && isInUse && onDuty(watched) === null) return 'stopped';
+  const isAtRest = watched?.admitted && watched.queue.length === 0 && watched.restart === null;
+  if (isAtRest && !isInUse) return 'running';
+  return isOutdated ? 'update' : null;
+}
+
 /** What the root holds instead; `null` if it is the known state. Records without an id go by the owner claim. */
-function whatElse({ target: { state }, readsMarker, owner }: StateFacts, sight: StateSight): string | null {
+function whatElse({ target: { state }, readsMarker, owner }: RootFacts, sight: StateSight): string | null {
   if (state?.id === null) return null;
-  if (state !== undefined && readsMarker) {
+  if (state?.id !== undefined && readsMarker) {
     if (sight.id === state.id) return null;
     const whose = sight.owner === null ? '' : ` of ${sight.owner}`;
     const found = sight.id === null ? unmarked(sight) : `holds another state, ${sight.id}${whose}`;

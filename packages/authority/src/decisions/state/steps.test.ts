@@ -29,6 +29,12 @@ test('a new state is recorded once, with who asked', () => {
   assert.equal(decideBy(beginNewState(asking, recorded, NEW.plan)), undefined);
 });
 
+test('a new state in another root needs down first', () => {
+  assert.ok(NEW.plan.state !== null);
+  const moved = { ...NEW.plan, state: { ...NEW.plan.state, root: '/elsewhere' } };
+  assert.match(JSON.stringify(beginNewState(asking, evidence(), moved).next().value), /Run idunn down app/);
+});
+
 test('an unmodified program is ended if its state went after its grant', () => {
   assert.ok(NEW.plan.state !== null);
   const plans = {

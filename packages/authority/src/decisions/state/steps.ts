@@ -1,13 +1,14 @@
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { requesterIn } from '../../records/requester.ts';
-import type { TargetRecord } from '../../records/target.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { HandoverContext } from '../handover/progress.ts';
 import { endProcess } from '../recovery/clearing.ts';
 import { giveUp } from '../recovery/failing.ts';
 import { type Decision, persist } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
-import { attempt, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, failOn, retryForever, type Steps } from '../steps/steps.ts';
 
 type Known = Pick<TargetRecord, 'state'>;
 
@@ -43,11 +44,24 @@ export function withoutState(tx: TransactionRecord, e: DeployEvidence): Decision
 /** `--new-state`: whatever the root holds becomes the target's state. Nothing in it is deleted. */
 export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state }: Plan): Fallible {
   if (state === null || !asksForNewState(tx) || e.target.state?.begun?.transaction === tx.id) return;
+  yield* failOn(whyNotElsewhere(e, state.root));
   const effect = { kind: 'mark-state', state, marking: 'anew' } as const;
   const id = yield* attempt(e, effect, { what: MARKER, untilMs: null, failFast: true });
   const begun = { transaction: tx.id, ...requesterIn(tx), at: e.now };
   const warnings = [`${tx.actor} began a new state with what ${state.root} holds now. No store in it was deleted.`];
   yield persist(tx.state, { target: { state: { id, begun } }, warnings });
+}
+
+/** The flag takes effect before the build. The release on duty could then never start again on its own root. */
+function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
+  const { target } = e.target;
+  const duty = onDuty(e.target);
+  const used = (duty && planOf(e, duty.plan).state?.root) ?? root;
+  if (used === root) return null;
+  const remedy = `Run idunn down ${target}, then this command again.`;
+  return refusal('state-gone', `${target} runs on the state in ${used}, and the binding now names ${root}.`, {
+    remedy,
+  });
 }
 
 /** After a restore or a region has put data in place, that is the known state. */
