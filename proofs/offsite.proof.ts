@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { endFleet } from '../scripts/lib/end-fleet.mjs';
@@ -60,7 +61,9 @@ async function loseAndRestore(scope: Scope, { quick, note }: ProofRun) {
 
   await loseMachine(fleet);
   const restore = ['offsite', 'restore', ...access, '--yes', '--no-setup'];
+  restore.push('--skip', await damageNewest(fleet, minio, restore));
   const startedEmpty = await startsWithoutData(fleet, album.root, restore);
+  await mistypeBinding(fleet, restore);
   await idunn(...restore);
   const lost = await album.lost();
   const version = await album.version();
@@ -116,11 +119,34 @@ async function loseMachine({ directory, runtime, work }: Fleet): Promise<void> {
   for (const name of await readdir(work)) await rm(join(work, name), { recursive: true });
 }
 
+/** The newest backup of the fleet is damaged. Answers its name, which the refusal must offer to skip. */
+async function damageNewest(fleet: Fleet, minio: Minio, restore: readonly string[]): Promise<string> {
+  const whole = [...(await objectsIn(minio)).keys()].findLast((one) => one.includes('.fleet_')) ?? '';
+  const object = whole.replace(/_[\dT.-]+Z_/, `_${new Date().toISOString().replaceAll(':', '-')}_`);
+  await (await minio.bucket()).upload(object, Readable.from([Buffer.from('damaged')]));
+  const name = basename(object, '.age');
+  await fails(fleet, restore, new RegExp(`add --skip ${name} `));
+  return name;
+}
+
+async function fails(fleet: Fleet, words: readonly string[], said: RegExp): Promise<void> {
+  const { code, out, err } = await fleet.idunn(...words);
+  if (code === 0 || !said.test(err + out)) throw new Error(`the restore ended with ${code}: ${err}${out}`);
+}
+
+/** A mistake in the binding fails the target, until it is corrected. */
+async function mistypeBinding(fleet: Fleet, restore: readonly string[]): Promise<void> {
+  const binding = join(fleet.directory, 'bindings/album.toml');
+  const text = await readFile(binding, 'utf8');
+  await writeFile(binding, `${text}rooot = 1\n`);
+  await fails(fleet, restore, /^album +failed +Its binding has a fault/m);
+  await writeFile(binding, text);
+}
+
 /** The first restore fails, because a file is in the way of the state root. Then somebody runs `up` too early. */
 async function startsWithoutData(fleet: Fleet, root: string, restore: readonly string[]): Promise<number> {
   await writeFile(root, '');
-  const { code, out, err } = await fleet.idunn(...restore);
-  if (code !== 1 || !/^album +failed/m.test(out)) throw new Error(`the restore ended with ${code}: ${err}${out}`);
+  await fails(fleet, restore, /^album +failed/m);
   await rm(root);
   await mkdir(root);
   const { outcome } = await fleet.up('album');

@@ -57,6 +57,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
   )
     .requiredOption('--key <file>', KEY)
     .option('--source <folder>', 'which fleet or machine, where the bucket holds several')
+    .option('--skip <backup>', 'take the backup before this one, as when it is damaged; may be repeated', collect)
     .option('--yes', 'do not ask whether the old machine has stopped')
     .option('--confirm <name>', 'the fleet’s id, to replace records and keys that are here')
     .option('--no-setup', 'start the daemon in the background, without the users and the unit of idunn setup')

@@ -1,5 +1,4 @@
 // The targets of a restored fleet: each gets its repository, then its data, and only then a deployment.
-import { join } from 'node:path';
 import { type Answer, answered, type OffsiteRestore, type StoredBackup, type TargetRecovery } from '@idunn/client';
 import { run } from '../commands/submit.ts';
 import { type Context, refuse } from '../context.ts';
@@ -7,12 +6,10 @@ import type { Environment } from '../edge/environment.ts';
 import { repositoryFromBundles } from '../edge/from-bundle.ts';
 import { exists, makeOwnDirectory } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
+import { ago, dateTimeOf } from '../render/words.ts';
 
 type Result = OffsiteRestore['targets'][number];
 type Fetch = (backup: StoredBackup) => Promise<Answer<string>>;
-
-/** Beside the stores of every state that Idunn has owned. */
-const OWNER_CLAIM = '.idunn-claim.json';
 
 /** One target that fails keeps no other back. */
 export async function bringBack(context: Context, targets: readonly TargetRecovery[], fetch: Fetch): Promise<Result[]> {
@@ -58,11 +55,12 @@ async function prepare(
   fetch: Fetch,
 ): Promise<Prepared> {
   const { environment, client, json } = context;
-  const { target, wasUp, machine, isInRegion, state, repository } = recovery;
+  const { target, fault, wasUp, machine, isInRegion, state, repository } = recovery;
   const failed = (answer: Extract<Answer<never>, { ok: false }>): Prepared => {
     refuse(environment, json, answer.refusal);
     return left('failed', answer.refusal.reason);
   };
+  if (fault !== null) return left('failed', `Its binding has a fault, so its data is not restored. ${fault}.`);
   const status = await client.status();
   if (!status.ok) return failed(status);
   const view = status.value.targets.find((one) => one.target === target);
@@ -82,9 +80,11 @@ async function prepare(
     isReady: wasUp,
   };
   if (state === null) return ready;
-  // A disk that outlived the machine is newer than any backup.
-  if (await exists(join(state.root, OWNER_CLAIM))) {
-    return { ...ready, note: [`It keeps the data that was in ${state.root}.`, ready.note ?? []].flat().join(' ') };
+  // A disk that outlived the machine is newer than any backup. An old snapshot of it looks the same.
+  if (state.isClaimed) {
+    const skipped = state.backup === null ? [] : skippedNote(state.backup, environment.nowMs());
+    const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];
+    return { ...ready, note: notes.flat().join(' ') };
   }
   if (state.backup === null) return left('not-started', 'The bucket holds no backup of its data.');
   const made = await makeStateRoot(state.root);
@@ -96,9 +96,13 @@ async function prepare(
     {},
   );
   return code === EXIT.done
-    ? { ...ready, dataAsOf: state.backup.takenAt }
-    : left('failed', 'Its data is not restored.');
+    ? { ...ready, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
+    : left('failed', `Its data is not restored. If the backup is damaged, add --skip ${state.backup.name}.`);
 }
+
+const skippedNote = ({ name, takenAt, uploadedAt: at = takenAt }: StoredBackup, nowMs: number): string =>
+  `The backup of ${dateTimeOf(at)} (${ago(at, nowMs)}) was not restored. If that disk is older, as a snapshot ` +
+  `may be, run idunn offsite fetch ${name} --key FILE, and the idunn restore that it prints.`;
 
 const makeStateRoot = (root: string): Promise<Answer<unknown>> =>
   makeOwnDirectory(root).then(answered, (error: NodeJS.ErrnoException) => ({
@@ -111,10 +115,14 @@ const makeStateRoot = (root: string): Promise<Answer<unknown>> =>
   }));
 
 async function deploy(context: Context, { target, commit }: TargetRecovery): Promise<'serving' | 'failed' | 'later'> {
-  const LATER = -1;
+  let outcome: 'failed' | 'later' = 'failed';
+  const later = (): Promise<number> => {
+    outcome = 'later';
+    return Promise.resolve(EXIT.failed);
+  };
   const request = { kind: 'up', operationId: operation(context.environment), target, ref: commit } as const;
-  const code = await run(context, request, {}, { 'providers-needed': () => Promise.resolve(LATER) });
-  return code === LATER ? 'later' : code === EXIT.done ? 'serving' : 'failed';
+  const code = await run(context, request, {}, { 'providers-needed': later });
+  return code === EXIT.done ? 'serving' : outcome;
 }
 
 const operation = (environment: Environment): string => environment.freshId('op');

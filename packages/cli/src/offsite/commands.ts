@@ -6,7 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { maintain } from '../edge/maintenance.ts';
 import { reasonIn } from '../region/members.ts';
 import { renderFetched, renderInit, renderOffsite, renderUploaded } from '../render/offsite.ts';
-import { makeKeyFile, readKeyFile } from './key-file.ts';
+import { checkKeyPlace, makeKeyFile, readKeyFile } from './key-file.ts';
 
 export interface OffsiteInitOptions extends CommonOptions, CredentialOptions {
   readonly caFile?: string;
@@ -44,6 +44,9 @@ export async function offsiteInit(
   async function ask(): Promise<Answer<Offsite>> {
     if (keyFile === null)
       return client.initOffsite({ ...request, ...(recipient.length > 0 && { recipients: [...recipient] }) });
+    const backedUp = context.server === undefined ? [context.located.directory, context.directories.state] : [];
+    const placed = await checkKeyPlace(keyFile, backedUp);
+    if (!placed.ok) return placed;
     // No key is made for a bucket that does not work, and nothing is encrypted to a key that is not on disk.
     const tested = await client.initOffsite(request);
     if (!tested.ok && tested.refusal.code !== 'offsite-key-needed') return tested;
@@ -52,7 +55,7 @@ export async function offsiteInit(
   }
   if (!json) environment.err.write('Testing the bucket…\n');
   const changesKey = !isNew && (keyFile !== null || recipient.length > 0);
-  return show(context, ask(), (value) => renderInit(value, { keyFile, changesKey }, style));
+  return show(context, ask(), (value) => renderInit(value, { keyFile, isNew, changesKey }, style));
 }
 
 export async function offsiteList(environment: Environment, options: CommonOptions): Promise<number> {

@@ -1,6 +1,6 @@
 // The secret age key is made and read where the command runs. The daemon gets only its public half.
-import { readFile, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readFile, realpath, writeFile } from 'node:fs/promises';
+import { dirname, sep } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import { decodeText, syncToDisk } from '@idunn/kernel';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -10,6 +10,18 @@ import { decline } from '../upgrade/decline.ts';
 export interface AgeKeys {
   readonly keys: readonly string[];
   readonly recipients: readonly string[];
+}
+
+/** The fleet's backup holds these directories, so each backup would hold the key, and no backup may. */
+export async function checkKeyPlace(file: string, directories: readonly string[]): Promise<Answer<null>> {
+  const real = (path: string): Promise<string> => realpath(path).catch(() => path);
+  const place = `${await real(dirname(file))}${sep}`;
+  for (const directory of directories) {
+    if (!place.startsWith(`${await real(directory)}${sep}`)) continue;
+    const reason = `The key file lies in ${directory}, so every backup of the fleet would hold the secret key.`;
+    return decline('offsite-key-unusable', reason, { remedy: 'Name a file outside that directory with --key.' });
+  }
+  return answered(null);
 }
 
 /** Reads a file as `age-keygen` writes it. A refusal never holds a byte of it. */

@@ -15,12 +15,13 @@ import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { decline } from '../upgrade/decline.ts';
 import { bringBack } from './bring-back.ts';
-import { type AgeKeys, readKeyFile } from './key-file.ts';
+import { type AgeKeys, checkKeyPlace, readKeyFile } from './key-file.ts';
 
 export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions {
   readonly key: string;
   readonly caFile?: string;
   readonly source?: string;
+  readonly skip?: readonly string[];
   readonly confirm?: string;
   readonly yes?: boolean;
   /** `false` with `--no-setup`. */
@@ -43,8 +44,9 @@ export async function offsiteRestore(
   url: string,
   options: OffsiteRestoreOptions,
 ): Promise<number> {
-  const { json = false, source = null, confirm = null } = options;
-  const keys = await readKeyFile(resolve(environment.directory, options.key));
+  const { json = false, source = null, skip = [], confirm = null } = options;
+  const keyFile = resolve(environment.directory, options.key);
+  const keys = await readKeyFile(keyFile);
   if (!keys.ok) return refuse(environment, json, keys.refusal);
   const bucket = await namedBucket(environment, url, options);
   if (!bucket.ok) return refuse(environment, json, bucket.refusal);
@@ -55,8 +57,10 @@ export async function offsiteRestore(
   const place = await fleetDirectory(environment, options.fleet);
   if (!place.ok) return refuse(environment, json, place.refusal);
   const directory = place.value;
+  const placed = await checkKeyPlace(keyFile, [directory]);
+  if (!placed.ok) return refuse(environment, json, placed.refusal);
   const access = { bucket: bucket.value, keys: keys.value.keys };
-  const recovered = await maintain(directory, 'recover', { ...access, source, confirm });
+  const recovered = await maintain(directory, 'recover', { ...access, source, skip, confirm });
   if (!recovered.ok) {
     const { refusal } = recovered;
     return refuse(environment, json, refusal.code === 'store-locked' ? { ...refusal, remedy: IS_IN_USE } : refusal);
@@ -70,7 +74,8 @@ export async function offsiteRestore(
       restored.resumes ? renderFleetRestore(restored, style) : renderRecovered(recovered.value, style),
     );
   // The releases are here, so this is the old machine, and its data is newer than the bucket's.
-  if (restored.resumes) return (await maintain(directory, 'endRecovery', null)).ok ? EXIT.done : EXIT.failed;
+  if (restored.resumes)
+    return (await maintain(directory, 'endRecovery', { isDone: true })).ok ? EXIT.done : EXIT.failed;
 
   if (options.setup && (await systemdRuns())) {
     const code = await setup(environment, { fleet: directory, json, yes: true });
@@ -92,9 +97,9 @@ export async function offsiteRestore(
   };
   if (json) printJson(environment, answer);
   else printLines(environment.out, renderRestore(answer, style));
-  if (results.some(({ outcome }) => outcome === 'failed')) return EXIT.failed;
-  await maintain(directory, 'endRecovery', null);
-  return EXIT.done;
+  const isDone = results.every(({ outcome }) => outcome !== 'failed');
+  await maintain(directory, 'endRecovery', { isDone });
+  return isDone ? EXIT.done : EXIT.failed;
 }
 
 /** A credentials file is read here and copied: on a new machine it often lies where it will not stay. */

@@ -17,15 +17,24 @@ const lacking = ({ lacks }: Offsite, style: Style): string[] =>
 
 export function renderInit(
   offsite: Offsite,
-  { keyFile, changesKey }: { readonly keyFile: string | null; readonly changesKey: boolean },
+  {
+    keyFile,
+    isNew,
+    changesKey,
+  }: { readonly keyFile: string | null; readonly isNew: boolean; readonly changesKey: boolean },
   style: Style,
 ): string[] {
   return [
     `${done('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
     scheduled(offsite),
-    'What serves is backed up now; idunn offsite list shows what has arrived.',
+    `${isNew ? 'What serves is backed up now; ' : ''}idunn offsite list shows what has arrived.`,
     ...lacking(offsite, style),
-    ...(changesKey ? ['Backups that are in the bucket already open only with the key that they were made for.'] : []),
+    ...(changesKey
+      ? [
+          `${style.bold('A new key opens no backup yet.')} Run idunn offsite backup now.`,
+          'Keep the old key: the backups that are in the bucket open only with it.',
+        ]
+      : []),
     ...(keyFile === null
       ? []
       : [
@@ -66,7 +75,7 @@ export function renderUploaded(offsite: Offsite, style: Style): string[] {
 export function renderFetched({ backup, file }: OffsiteFetched, style: Style): string[] {
   const what = backup.subject.endsWith('.fleet') ? '--fleet' : backup.subject;
   return [
-    `${done('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.takenAt)}`,
+    `${done('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
     printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
   ];
 }

@@ -125,12 +125,14 @@ export interface MaintenanceOrders {
     ask: { readonly name: string; readonly keys: readonly string[]; readonly directory: string };
     answer: OffsiteFetched;
   };
-  /** Restores the fleet's own backup from a bucket. Until `endRecovery`, a repeat gives the first answer. */
+  /** Restores the fleet's own backup from a bucket. Until that is done, a repeat only reads the bindings anew. */
   recover: {
     ask: {
       readonly bucket: NamedBucket;
       readonly keys: readonly string[];
       readonly source: string | null;
+      /** Names of backups that are passed over for the ones before them. */
+      readonly skip: readonly string[];
       readonly confirm: string | null;
     };
     answer: FleetRecovery;
@@ -140,5 +142,6 @@ export interface MaintenanceOrders {
     ask: { readonly bucket: NamedBucket; readonly keys: readonly string[]; readonly backup: StoredBackup };
     answer: string;
   };
-  endRecovery: { ask: null; answer: null };
+  /** Deletes the decrypted backup, and the plan too if all is done. */
+  endRecovery: { ask: { readonly isDone: boolean }; answer: null };
 }

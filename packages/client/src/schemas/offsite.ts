@@ -23,6 +23,8 @@ const storedBackup = z.object({
   /** The folder of the fleet and that of the machine which uploaded it. */
   source: z.string(),
   takenAt: instant,
+  /** By the store's clock. Only where that is before `takenAt`, because the machine's clock was ahead. */
+  uploadedAt: z.exactOptional(instant),
   bytes: z.int(),
 });
 
@@ -78,6 +80,8 @@ export interface NamedBucket {
 /** What is to be done for one target on a new machine. */
 export interface TargetRecovery {
   readonly target: string;
+  /** The first fault of its binding. Then nothing says whether it has data that must come first. */
+  readonly fault: string | null;
   /** Whether it ran when the fleet was backed up. */
   readonly wasUp: boolean;
   /** The commit that served; `null` where the binding alone decides. */
@@ -85,7 +89,8 @@ export interface TargetRecovery {
   /** The other machine that its binding names. */
   readonly machine: string | null;
   readonly isInRegion: boolean;
-  readonly state: { readonly root: string; readonly backup: StoredBackup | null } | null;
+  /** `isClaimed`: the root holds a state that Idunn has owned. */
+  readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;
   /** Its origin, if that is a repository on this machine, and the Git bundle with its commits. */
   readonly repository: { readonly path: string; readonly ref: string; readonly bundle: string } | null;
 }

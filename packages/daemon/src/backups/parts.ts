@@ -29,23 +29,24 @@ export function composeBackups(
   const { fleet, machine } = ground;
   const keeper = new BackupKeeper(ground, drivers, engine);
   const look = (): void => scheduler.look();
-  const { parts: offsite, uploader } = composeOffsite(ground, { keeper, source: drivers.source, look }, engine);
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
+  const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
+    uploader.taken();
+    // A binding with a fault may be one whose backups belong in the bucket.
+    const now = fleet.last.fleet;
+    const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
+    const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
+    const awaited = uploader.awaited(own).map(({ file }) => file);
+    await keeper.prune(target, settings, newest, 'scheduled', awaited);
+  };
+  const { parts: offsite, uploader } = composeOffsite(ground, { keeper, source: drivers.source, look, prune }, engine);
   const scheduler: BackupScheduler = new BackupScheduler({
     keeper: {
       settingsOf,
       servedPlan: (target) => keeper.servedPlan(target),
       scheduled: (target, settings) => keeper.scheduled(target, settings),
       take: (...order) => keeper.take(...order),
-      async prune(target, settings, newest) {
-        uploader.taken();
-        // A binding with a fault may be one whose backups belong in the bucket.
-        const now = fleet.last.fleet;
-        const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
-        const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
-        const awaited = uploader.awaited(own).map(({ file }) => file);
-        await keeper.prune(target, settings, newest, 'scheduled', awaited);
-      },
+      prune: (target, settings, newest) => prune(target, newest, settings),
     },
     settled: () => uploader.look(),
     targets: () => new Map(fleet.last.targets.map((target) => [target, fleet.last.fleet.bindings.has(target)])),

@@ -99,6 +99,28 @@ test('a binding with a fault keeps its schedule; one without a schedule ends it 
   assert.deepEqual([seen.attempts, seen.causes], [2, []]);
 });
 
+test('a binding with a fault is an incident, also for a daemon that never saw its schedule', async () => {
+  const { seen, world, pass } = bench(null);
+  for (const isValid of [false, true, false, true]) {
+    world.isValid = isValid;
+    await pass(0);
+    assert.deepEqual(seen.causes, isValid ? [] : ['backup-binding-invalid']);
+  }
+});
+
+test('what would stop a restore is an incident until a backup is free of it; other warnings are none', async () => {
+  const { seen, world, pass } = bench(null);
+  const warn = (...warnings: string[]): void => {
+    world.answer = async () => ok({ ...fileAt(0), manifest: { ...fileAt(0).manifest, warnings } });
+  };
+  warn('An index is odd.', 'A restore here would be refused. There is no room.');
+  await pass(2 * RETRY_MS);
+  assert.deepEqual([seen.attempts, seen.pruned, seen.causes], [1, 1, ['backup-failed']]);
+  warn('An index is odd.');
+  await pass(DAY_MS);
+  assert.deepEqual([seen.attempts, seen.causes], [2, []]);
+});
+
 test('a target that was removed is not backed up, though its binding stays', async () => {
   const { seen, world, pass } = bench(null);
   world.answer = async () => refused(refusal('backup-no-space', 'The disk is full.'));

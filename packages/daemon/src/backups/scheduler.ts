@@ -1,4 +1,5 @@
 import type { EngineApi, IncidentCode } from '@idunn/authority';
+import { isObstacle } from '@idunn/drivers';
 import type { Clock, Timers } from '@idunn/kernel';
 import { nextTime, type Schedule } from '@idunn/release';
 import { type BackupKeeper, IDUNN } from './keeper.ts';
@@ -9,6 +10,7 @@ const LOOK_AGAIN_MS = 60_000;
 export const RETRY_MS = 300_000;
 export const OVERDUE_MS = 3_600_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overdue']);
+const FAILED: ReadonlySet<IncidentCode> = new Set(['backup-failed']);
 
 export interface SchedulerMeans {
   readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
@@ -28,12 +30,16 @@ interface Watched {
   /** When the next backup is due, by the wall clock; `unread` until the directory was read. */
   dueMs: number | 'unread';
   failure: { readonly because: string; readonly retryMs: number } | null;
+  /** What would stop a restore of the last backup. No file says it, so it is unknown until one was taken. */
+  obstacles?: readonly string[];
 }
 
 /** Takes scheduled backups, one at a time in the fleet. Missed times are made up for by one backup. */
 export class BackupScheduler {
   readonly #means: SchedulerMeans;
   readonly #watched = new Map<string, Watched>();
+  /** Targets with state whose binding has a fault. */
+  readonly #faulty = new Set<string>();
   readonly #stop = new AbortController();
   #cancelTimer: (() => void) | null = null;
   #working: Promise<void> | null = null;
@@ -62,9 +68,10 @@ export class BackupScheduler {
 
   #follow(): void {
     const targets = this.#means.targets();
-    for (const target of new Set([...targets.keys(), ...this.#watched.keys()])) {
+    for (const target of new Set([...targets.keys(), ...this.#watched.keys(), ...this.#faulty])) {
       // A typing mistake in a binding must not end its backups.
       if (targets.get(target) === false) continue;
+      if (this.#faulty.delete(target) && !this.#watched.has(target)) this.#means.report(target, new Map());
       const { schedule, ...rest } = this.#means.keeper.settingsOf(target);
       if (schedule === null) {
         if (this.#watched.delete(target)) this.#means.report(target, new Map());
@@ -74,11 +81,19 @@ export class BackupScheduler {
     }
   }
 
+  async #hasState(target: string): Promise<boolean> {
+    return ((await this.#means.keeper.servedPlan(target))?.state ?? null) !== null;
+  }
+
   async #work(): Promise<void> {
+    for (const [target, isValid] of this.#means.targets()) {
+      if (!isValid && (await this.#hasState(target).catch(() => true))) this.#faulty.add(target);
+    }
     for (const [target, watched] of this.#watched) {
       try {
         // Nothing is due before a release with state has served, or after the target was removed.
-        if (((await this.#means.keeper.servedPlan(target))?.state ?? null) === null) {
+        if (!(await this.#hasState(target))) {
+          watched.obstacles = [];
           watched.dueMs = 'unread';
           watched.failure = null;
           continue;
@@ -112,6 +127,7 @@ export class BackupScheduler {
     if (!taken.ok && !isIdle) return this.#failed(target, watched, taken.refusal.reason);
     watched.dueMs = after(watched, clock.wallMs());
     watched.failure = null;
+    watched.obstacles = (taken.ok ? taken.value.manifest.warnings : undefined)?.filter(isObstacle) ?? [];
     if (taken.ok) await keeper.prune(target, watched.settings, taken.value.file);
   }
 
@@ -127,21 +143,31 @@ export class BackupScheduler {
     const { clock, timers, report } = this.#means;
     const nowMs = clock.wallMs();
     let wakeMs = nowMs + LOOK_AGAIN_MS;
+    for (const target of this.#faulty) if (!this.#watched.has(target)) report(target, new Map([faultOf(target)]));
     for (const [target, watched] of this.#watched) {
-      const { dueMs, failure } = watched;
-      const causes = new Map<IncidentCode, string>(failure === null ? [] : [['backup-failed', failure.because]]);
+      const { dueMs, failure, obstacles } = watched;
+      const causes = new Map(this.#faulty.has(target) ? [faultOf(target)] : []);
+      if (obstacles?.[0] !== undefined) {
+        causes.set('backup-failed', `The backup was taken. ${obstacles[0]} The next scheduled backup checks it again.`);
+      }
+      if (failure !== null) causes.set('backup-failed', failure.because);
       if (dueMs !== 'unread' && nowMs > dueMs + OVERDUE_MS) {
         causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);
       }
       // What an earlier daemon reported stays open until a backup has succeeded (I10).
       const isOpen = dueMs === 'unread' ? this.#working !== null : dueMs <= nowMs;
-      report(target, causes, isOpen ? CODES : undefined);
+      report(target, causes, isOpen ? CODES : obstacles === undefined ? FAILED : undefined);
       if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));
     }
     this.#cancelTimer?.();
     this.#cancelTimer = timers.after(Math.max(1, wakeMs - nowMs), () => this.look());
   }
 }
+
+const faultOf = (target: string): [IncidentCode, string] => [
+  'backup-binding-invalid',
+  `bindings/${target}.toml has a fault, so the backups of ${target} may not be taken or uploaded.`,
+];
 
 const after = ({ settings }: Watched, atMs: number): number =>
   nextTime(settings.schedule, atMs) ?? Number.POSITIVE_INFINITY;

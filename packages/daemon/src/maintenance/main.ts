@@ -29,7 +29,7 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   fetch: async (site, ask) => (await import('./fetch.ts')).fetchBackup(site, ask),
   recover: async (site, ask) => (await import('./recover.ts')).recoverFleet(site, ask),
   fetchForRecovery: async (site, ask) => (await import('./recover.ts')).fetchForRecovery(site, ask),
-  endRecovery: async (site) => (await import('./recover.ts')).endRecovery(site),
+  endRecovery: async (site, ask) => (await import('./recover.ts')).endRecovery(site, ask),
 };
 
 interface Orders<K extends Kind> {

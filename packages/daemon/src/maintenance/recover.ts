@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, TargetRecovery } from '@idunn/client';
+import { CLAIM_FILE } from '@idunn/drivers';
 import { parseCredentials } from '@idunn/drivers/s3';
-import { type Outcome, ok, type RecordStore, refusal, refused, replaceFile } from '@idunn/kernel';
+import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { Binding } from '@idunn/release';
-import { openFleet } from '../fleet/fleet-source.ts';
+import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { RECORDS } from '../ground.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
@@ -22,39 +22,63 @@ import type { Site } from './site.ts';
 /** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
 const workOf = ({ directory }: Site): string => join(directory, '.offsite-restore');
 
-type Served = Map<string, { readonly commit: string; readonly wasUp: boolean }>;
+const decryptedOf = (site: Site): string => join(workOf(site), 'backup.tar.gz');
 
-export async function recoverFleet(
-  site: Site,
-  { bucket: named, keys, source, confirm }: MaintenanceOrders['recover']['ask'],
-): Promise<Outcome<FleetRecovery>> {
+type Ask = MaintenanceOrders['recover']['ask'];
+type Served = Record<string, { readonly commit: string; readonly wasUp: boolean }>;
+
+/** What only the first run can know. The bindings are read at each run, since a person may have corrected one. */
+interface Begun extends Omit<FleetRecovery, 'targets'> {
+  readonly served: Served;
+  readonly backups: readonly StoredBackup[];
+}
+
+export async function recoverFleet(site: Site, ask: Ask): Promise<Outcome<FleetRecovery>> {
+  const begun = await begin(site, ask);
+  if (!begun.ok) return begun;
+  const opened = await openFleet(site.directory, site.account);
+  if (!opened.ok) return opened;
+  const { source, restored, served, backups } = begun.value;
+  const { last } = opened.value;
+  const targets = last.targets.map((target) => recoveryOf(target, last, served, without(ask.skip, backups)));
+  return ok({ source, restored, targets });
+}
+
+const without = (skip: readonly string[], backups: readonly StoredBackup[]): StoredBackup[] =>
+  backups.filter(({ name }) => !skip.includes(name));
+
+async function begin(site: Site, { bucket: named, keys, source, skip, confirm }: Ask): Promise<Outcome<Begun>> {
   const planFile = join(workOf(site), 'plan.json');
   if (existsSync(planFile) && (await hasRecords(site))) {
-    const begun = JSON.parse(await readFile(planFile, 'utf8')) as FleetRecovery;
+    const begun = JSON.parse(await readFile(planFile, 'utf8')) as Begun;
     if (source === null || `${begun.source}/`.startsWith(`${source}/`)) return ok(begun);
   }
   const chosen = await withBucket(site, named, async (bucket) => {
     const stored = await bucket.list();
-    return stored.ok ? chooseSource(stored.value, source) : stored;
+    return stored.ok ? chooseSource(without(skip, stored.value), source) : stored;
   });
   if (!chosen.ok) return chosen;
-  const file = await fetchForRecovery(site, { bucket: named, keys, backup: chosen.value.fleet });
+  const { fleet, backups } = chosen.value;
+  const file = await fetchForRecovery(site, { bucket: named, keys, backup: fleet });
   if (!file.ok) return file;
-  const served: Served = new Map();
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(() => rm(file.value));
+  const served: Served = {};
   const restored = await restoreFleet(site, { file: file.value, confirm, reason: null }, (store) =>
     readServed(store, served),
   );
-  await rm(file.value);
-  if (!restored.ok) return restored;
-  const opened = await openFleet(site.directory, site.account);
-  if (!opened.ok) return opened;
-  const { fleet, targets: names } = opened.value.last;
-  const targets = names.map((target) =>
-    recoveryOf(target, fleet.bindings.get(target)?.binding, served, chosen.value.backups, fleet.directories.state),
-  );
-  const plan = { source: chosen.value.source, restored: restored.value, targets };
+  if (!restored.ok) return offeringOlder(restored.refusal, fleet);
+  const plan = { source: chosen.value.source, restored: restored.value, served, backups };
   const written = await replaceFile(planFile, JSON.stringify(plan));
   return written.kind === 'durable' ? ok(plan) : refused(refusal('files-unusable', `${planFile}: ${written.because}`));
+}
+
+function offeringOlder(why: Refusal, { name }: StoredBackup): Outcome<never> {
+  const older = `add --skip ${name} to take the backup before it.`;
+  if (why.code === 'offsite-key-unusable')
+    return refused({ ...why, remedy: `${why.remedy} For an older key, ${older}` });
+  const mayBeDamaged = /^(?:offsite-failed|backup-(?:damaged|unreadable|foreign))$/.test(why.code);
+  return refused(mayBeDamaged ? { ...why, remedy: `Run the command again. If it fails again, ${older}` } : why);
 }
 
 export async function fetchForRecovery(
@@ -62,14 +86,17 @@ export async function fetchForRecovery(
   { bucket: named, keys, backup }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
   await mkdir(workOf(site), { recursive: true, mode: 0o700 });
-  const file = join(workOf(site), 'backup.tar.gz');
+  const file = decryptedOf(site);
   await rm(file, { force: true });
   const fetched = await withBucket(site, named, (bucket) => bucket.download(backup, keys, file));
-  return fetched.ok ? ok(file) : fetched;
+  return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
 }
 
-export async function endRecovery(site: Site): Promise<Outcome<null>> {
-  await removeTree(workOf(site));
+export async function endRecovery(
+  site: Site,
+  { isDone }: MaintenanceOrders['endRecovery']['ask'],
+): Promise<Outcome<null>> {
+  await (isDone ? removeTree(workOf(site)) : rm(decryptedOf(site), { force: true }));
   return ok(null);
 }
 
@@ -91,29 +118,31 @@ async function withBucket<T>(
 async function readServed(store: RecordStore, served: Served): Promise<void> {
   for (const { target, down } of await listRecords(store, 'target', null)) {
     const last = await builtLast(store, target);
-    if (last !== null) served.set(target, { commit: last.plan.source.commit, wasUp: down === undefined });
+    if (last !== null) served[target] = { commit: last.plan.source.commit, wasUp: down === undefined };
   }
 }
 
 function recoveryOf(
   target: string,
-  binding: Binding | undefined,
+  { fleet, faults }: FleetReading,
   served: Served,
   backups: readonly StoredBackup[],
-  stateDirectory: string,
 ): TargetRecovery {
-  const { commit = null, wasUp = false } = served.get(target) ?? {};
+  const binding = fleet.bindings.get(target)?.binding;
+  const fault = faults.find(({ file }) => file.endsWith(`/bindings/${target}.toml`));
+  const { commit = null, wasUp = false } = served[target] ?? {};
+  const backup = backups.find(({ subject }) => subject === target) ?? null;
   const root = binding?.state?.root;
   const origin = binding === undefined ? null : localOrigin(binding);
-  const bundle = bundleOf(stateDirectory, target);
+  const bundle = bundleOf(fleet.directories.state, target);
   return {
     target,
-    // Without its binding, nothing says whether it has data that must come first.
-    wasUp: wasUp && binding !== undefined,
+    fault: binding === undefined && fault !== undefined ? `${fault.file}:${fault.line}: ${fault.message}` : null,
+    wasUp,
     commit: binding?.source.selection === 'ref-head' && binding.source.package === undefined ? commit : null,
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
-    state: root === undefined ? null : { root, backup: backups.find(({ subject }) => subject === target) ?? null },
+    state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };
 }

@@ -19,7 +19,7 @@ import { lacksOf, NOT_CONFIGURED } from './settings.ts';
 export async function upload(
   ground: Ground,
   settings: OffsiteSettings,
-  round: Pick<UploadRound, 'local' | 'saw' | 'signal'>,
+  round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
 ): Promise<Outcome<unknown>> {
   const folders = await ownFolders(ground.directories.state, ground.fleet.last.fleet.id);
   const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders });
@@ -33,7 +33,9 @@ export async function list(ground: Ground, local: LocalBackups): Promise<Outcome
   const folders = await ownFolders(ground.directories.state, fleet.id);
   const stored = await OffsiteBucket.use(bucketSettings(ground, fleet.offsite), (one) => one.list(folders.fleet));
   if (!stored.ok) return stored;
-  const nextMs = nextTime(schedule, ground.machine.clock.wallMs());
+  const { backups } = await local.list();
+  const nowMs = ground.machine.clock.wallMs();
+  const nextMs = nextTime(schedule, nowMs);
   return ok({
     schema: 'idunn.offsite/v1',
     bucket,
@@ -41,7 +43,7 @@ export async function list(ground: Ground, local: LocalBackups): Promise<Outcome
     source: folders.source,
     schedule: { ...schedule, keepDays, nextAt: nextMs === null ? null : new Date(nextMs).toISOString() },
     backups: [...stored.value],
-    waiting: toUpload((await local.list()).backups, stored.value, folders.source, keepDays).map(({ file }) => file),
+    waiting: toUpload(backups, stored.value, folders.source, keepDays, nowMs).map(({ file }) => file),
     lacks: lacksOf(fleet),
   });
 }

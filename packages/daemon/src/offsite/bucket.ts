@@ -58,7 +58,8 @@ export class OffsiteBucket {
   /** The backups in one fleet's folder, or in all, newest first. */
   async list(fleet?: string): Promise<Outcome<readonly StoredBackup[]>> {
     const listed = await this.#bucket.objects(fleet === undefined ? '' : `${fleet}/`);
-    return listed.ok ? ok(newestFirst(listed.value.flatMap(({ key, bytes }) => storedAs(key, bytes) ?? []))) : listed;
+    if (!listed.ok) return listed;
+    return ok(newestFirst(listed.value.flatMap((one) => storedAs(one.key, one.bytes, one.modifiedMs) ?? [])));
   }
 
   /** Encrypts as it uploads. The object exists only once it is whole; it counts once the store shows its size. */
@@ -93,11 +94,15 @@ export class OffsiteBucket {
       return ok(await rename(draft, file));
     } catch (error) {
       await rm(draft, { force: true });
-      if (isWrongKey(error)) return refused(refusal('offsite-key-unusable', `The key does not open ${object}.`));
+      if (isWrongKey(error)) {
+        const remedy = 'Use the key that idunn offsite init had when this backup was uploaded.';
+        return refused(refusal('offsite-key-unusable', `The key does not open ${object}.`, { remedy }));
+      }
       if ((error as NodeJS.ErrnoException).code === 'ENOSPC') {
         return refused(refusal('backup-no-space', `The disk of ${dirname(file)} has no room for ${object}.`));
       }
-      const remedy = 'Run the command again. If the object is damaged, take an older backup: idunn offsite list.';
+      const remedy =
+        'Run the command again. If the object is damaged, name an older one that idunn offsite list shows.';
       return refused(refusal('offsite-failed', `${object} could not be fetched: ${String(error)}.`, { remedy }));
     }
   }

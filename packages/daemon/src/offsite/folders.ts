@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { machineIdentity } from '@idunn/drivers/machine-end';
 import { syncToDisk } from '@idunn/kernel';
 
 export interface Folders {
@@ -11,12 +13,17 @@ export interface Folders {
   readonly source: string;
 }
 
-/** This machine's folders in the bucket. They are chosen at the first call. */
-export async function ownFolders(state: string, id: string): Promise<Folders> {
+/** This machine's folders in the bucket. They are chosen at the first call, and a clone of its disk chooses anew. */
+export async function ownFolders(state: string, id: string, identify = machineIdentity): Promise<Folders> {
   const host = hostname().split('.')[0] ?? '';
   const fleet = await folderIn(join(state, 'offsite-fleet'), id);
+  const identity = await identify();
   // A fleet's backup leaves out names that begin with a dot.
-  const machine = await folderIn(join(state, '.offsite-machine'), host.replaceAll(/[^\w-]/g, '') || 'machine');
+  const fileOf = (part = 'unknown'): string => join(state, `.offsite-machine-${part.replace('hardware:', '')}`);
+  // A machine that gains or loses a network card keeps the other parts of its identity, and so its folder.
+  const parts = identity.ok ? identity.value.split(' ') : [];
+  const file = fileOf(parts.find((part) => existsSync(fileOf(part))) ?? parts[0]);
+  const machine = await folderIn(file, host.replaceAll(/[^\w-]/g, '') || 'machine');
   return { fleet, source: `${fleet}/${machine}` };
 }
 

@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import type { StoredBackup } from '@idunn/client';
 import { fileNameOf } from '@idunn/drivers';
 import * as fc from 'fast-check';
-import { chooseSource, KEEP_LAST, objectOf, storedAs, toDelete, toUpload } from './layout.ts';
+import { backupsFor, chooseSource, KEEP_LAST, objectOf, storedAs, toDelete, toUpload } from './layout.ts';
 
 const HOUR_MS = 3_600_000;
+const NOW_MS = 1_000 * HOUR_MS;
 const [OLD, NEW, OTHER] = ['main-0000000a/web-00000001', 'main-0000000a/web-00000002', 'main-0000000b/db-00000003'];
 
 const at = (source: string, target: string, hour: number): StoredBackup =>
@@ -22,7 +23,7 @@ test('an object that is no backup is not taken for one', () => {
 
 test('the newest few stay, and the last of each kept day', () => {
   const stored = Array.from({ length: 96 }, (_, hour) => at(OLD, 'shop', hour));
-  const old = toDelete(stored, OLD, 3);
+  const old = toDelete(stored, OLD, 3, NOW_MS);
   assert.deepEqual(hoursOf(stored.filter((one) => !old.includes(one))), [47, 71, 89, 90, 91, 92, 93, 94, 95]);
 });
 
@@ -38,15 +39,15 @@ test('a machine deletes only its own, never the newest of a subject, and uploads
       backups(fc.constant(NEW)),
       fc.integer({ min: 1, max: 5 }),
       (before, local, days) => {
-        const stored = [...before, ...toUpload(local, before, NEW, days)];
-        const old = toDelete(stored, NEW, days);
+        const stored = [...before, ...toUpload(local, before, NEW, days, NOW_MS)];
+        const old = toDelete(stored, NEW, days, NOW_MS);
         const after = stored.filter((one) => !old.includes(one));
         for (const { source, subject, takenAt } of old) {
           assert.equal(source, NEW);
           const newer = after.filter((one) => one.source === NEW && one.subject === subject && one.takenAt > takenAt);
           assert.ok(newer.length >= KEEP_LAST);
         }
-        assert.deepEqual([toUpload(local, after, NEW, days), toDelete(after, NEW, days)], [[], []]);
+        assert.deepEqual([toUpload(local, after, NEW, days, NOW_MS), toDelete(after, NEW, days, NOW_MS)], [[], []]);
       },
     ),
   );
@@ -58,6 +59,16 @@ test('a restore takes the newest machine, and what only the one before it has', 
   assert.ok(chosen.ok);
   const from = (subject: string) => chosen.value.backups.find((one) => one.subject === subject)?.source;
   assert.deepEqual([chosen.value.fleet.source, from('shop'), from('wiki')], [NEW, NEW, OLD]);
+});
+
+test('a backup that a wrong clock dated ahead counts as of its upload', () => {
+  const ahead = storedAs(at(OLD, 'main.fleet', 9_000).object, 1, 2 * HOUR_MS) ?? assert.fail();
+  const stored = [at(OLD, 'main.fleet', 1), ahead, at(OLD, 'main.fleet', 3)];
+  assert.deepEqual(hoursOf(backupsFor(stored, OLD)), [3, 9_000, 1]);
+  const chosen = chooseSource([...stored, at(NEW, 'main.fleet', 5)], null);
+  assert.equal(chosen.ok && chosen.value.source, NEW);
+  // Uploaded now, it would pass for the newest.
+  assert.deepEqual(toUpload([ahead], [], OLD, 30, NOW_MS), []);
 });
 
 test('a restore does not guess between two fleets, or between a machine and its drill', () => {

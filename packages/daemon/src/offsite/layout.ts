@@ -1,19 +1,23 @@
 // Where backups lie in the bucket, which of them stay, and which a new machine takes. The names are the only record.
 import type { StoredBackup } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 
 /** The newest so many backups of a subject stay, whatever their days. */
 export const KEEP_LAST = 7;
+/** Clocks that differ by more are wrong. */
+const SKEW_MS = 3_600_000;
 
 const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)\.age$/;
 
 export const objectOf = (source: string, name: string): string => `${source}/${name}.age`;
 
-/** `null` for an object that is no backup. Idunn leaves those alone. */
-export function storedAs(object: string, bytes: number): StoredBackup | null {
+/** `null` for an object that is no backup. Idunn leaves those alone. `uploadedMs` is by the store's clock, or 0. */
+export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
   const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
   if (source === undefined || name === undefined || subject === undefined) return null;
-  return { object, name, subject, source, takenAt: time.join(':'), bytes };
+  const stored = { object, name, subject, source, takenAt: time.join(':'), bytes };
+  const isMisdated = uploadedMs > 0 && Date.parse(stored.takenAt) > uploadedMs + SKEW_MS;
+  return isMisdated ? { ...stored, uploadedAt: new Date(uploadedMs).toISOString() } : stored;
 }
 
 /** No target has a dot in its name. */
@@ -25,11 +29,31 @@ type Dated = Pick<StoredBackup, 'name' | 'subject' | 'takenAt'>;
 export const newestFirst = <T extends Dated>(backups: readonly T[]): T[] =>
   backups.toSorted((a, b) => Date.parse(b.takenAt) - Date.parse(a.takenAt));
 
+/** Backups that are dated after now must not displace those that this machine takes now. */
+export const upTo = <T extends Dated>(nowMs: number, backups: readonly T[]): T[] =>
+  backups.filter(({ takenAt }) => Date.parse(takenAt) <= nowMs);
+
+/** A backup is no newer than its upload, whatever its name says. */
+const madeAt = ({ takenAt, uploadedAt }: StoredBackup): string => uploadedAt ?? takenAt;
+
+const lastMadeFirst = (stored: readonly StoredBackup[]): StoredBackup[] =>
+  newestFirst(stored).toSorted((a, b) => Date.parse(madeAt(b)) - Date.parse(madeAt(a)));
+
+/** With a clock that is behind, new backups pass for older than those in the bucket. */
+export function whyClockBehind(stored: readonly StoredBackup[], nowMs: number): Refusal | null {
+  const [last] = lastMadeFirst(stored).map(madeAt);
+  if (last === undefined || Date.parse(last) <= nowMs + SKEW_MS) return null;
+  const reason =
+    `The clock of this machine shows ${new Date(nowMs).toISOString()}, and the bucket has a backup of ${last}. ` +
+    'A restore would take that one, and not those that are taken now.';
+  return refusal('offsite-failed', reason, { remedy: 'Set the clock, then run idunn offsite backup.' });
+}
+
 /**
  * The names that stay: of each subject the newest few, and the last of each of the newest `keepDays` days that have
  * one. No clock is read, so nothing goes while no backups come, and a wrong clock deletes nothing more.
  */
-export function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
+function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
   const names = new Set<string>();
   const distinct = new Map(backups.map((one) => [one.name, one]));
   for (const all of Map.groupBy(newestFirst([...distinct.values()]), ({ subject }) => subject).values()) {
@@ -40,23 +64,33 @@ export function retained(backups: readonly Dated[], keepDays: number): ReadonlyS
   return names;
 }
 
-/** What the bucket lacks and would keep. The fleet's come first: no target's data is of use without its secrets. */
+/**
+ * What the bucket lacks and would keep, in the order in which it was taken. The fleet's come first: no target's data is
+ * of use without its secrets.
+ */
 export function toUpload<T extends Dated>(
   local: readonly T[],
   stored: readonly StoredBackup[],
   source: string,
   keepDays: number,
+  nowMs: number,
 ): T[] {
-  const kept = retained([...local, ...stored.filter((one) => one.source === source)], keepDays);
+  const kept = retained(upTo(nowMs, [...local, ...stored.filter((one) => one.source === source)]), keepDays);
   const there = new Set(stored.map(({ name }) => name));
   return newestFirst(local)
+    .toReversed()
     .filter(({ name }) => kept.has(name) && !there.has(name))
     .toSorted((a, b) => Number(isOfFleet(b)) - Number(isOfFleet(a)));
 }
 
 /** A machine deletes only in its own folder, and only by what is there. */
-export function toDelete(stored: readonly StoredBackup[], source: string, keepDays: number): StoredBackup[] {
-  const own = stored.filter((one) => one.source === source);
+export function toDelete(
+  stored: readonly StoredBackup[],
+  source: string,
+  keepDays: number,
+  nowMs: number,
+): StoredBackup[] {
+  const own = upTo(nowMs, stored).filter((one) => one.source === source);
   const kept = retained(own, keepDays);
   return own.filter(({ name }) => !kept.has(name));
 }
@@ -70,21 +104,28 @@ interface Span {
 
 /** When each machine made backups; the one with the newest comes first. */
 const spansOf = (stored: readonly StoredBackup[]): readonly Span[] =>
-  [...Map.groupBy(newestFirst(stored), ({ source }) => source)].map(([source, all]) => ({
+  [...Map.groupBy(lastMadeFirst(stored), ({ source }) => source)].map(([source, all]) => ({
     source,
     fleet: source.slice(0, source.indexOf('/')),
-    first: all.at(-1)?.takenAt ?? '',
-    last: all[0]?.takenAt ?? '',
+    first: all.map(madeAt).at(-1) ?? '',
+    last: all.map(madeAt)[0] ?? '',
   }));
 
 const precedes = (one: Span, other: Span): boolean => one.fleet === other.fleet && one.last < other.first;
+
+/** The other machine that last took a backup since this one's first. `stored` is of one fleet. */
+export function secondMachine(stored: readonly StoredBackup[], source: string): Span | undefined {
+  const spans = spansOf(stored);
+  const own = spans.find((one) => one.source === source);
+  return own && spans.find((one) => one !== own && !precedes(one, own));
+}
 
 /** The backups of a machine and of those that it replaced, newest first. `stored` is of one fleet. */
 export function backupsFor(stored: readonly StoredBackup[], source: string): StoredBackup[] {
   const spans = spansOf(stored);
   const own = spans.find((one) => one.source === source);
   const line = spans.filter((one) => own === undefined || one === own || precedes(one, own));
-  return newestFirst(stored).filter((backup) => line.some((one) => one.source === backup.source));
+  return lastMadeFirst(stored).filter((backup) => line.some((one) => one.source === backup.source));
 }
 
 /** The machine to restore. Where two ran at the same time, as in a drill, the newer need not be the right one. */

@@ -65,7 +65,7 @@ export class LocalBackups {
   }
 
   /** Takes the fleet's own backup. It is taken even if the commits of one origin cannot be had; that is answered. */
-  async takeFleet(signal: AbortSignal): Promise<Outcome<unknown>> {
+  async takeFleet(signal: AbortSignal): Promise<Outcome<{ readonly lacks: Refusal | null }>> {
     const { fleet, machine } = this.#ground;
     const bundled = await this.#bundleOrigins(signal);
     const site = { ...machine, directory: fleet.directory, signal };
@@ -73,7 +73,7 @@ export class LocalBackups {
     if (!taken.ok) return taken;
     const { file, bytes, digest } = taken.value;
     await this.#keeper.record(IDUNN, 'backup.taken', WHOLE_FLEET, { file, bytes, digest });
-    return bundled;
+    return ok({ lacks: bundled.ok ? null : bundled.refusal });
   }
 
   /** Deletes scheduled backups of the fleet. */

@@ -4,17 +4,24 @@ import type { OffsiteParts } from '../api/parts.ts';
 import type { BackupKeeper } from '../backups/keeper.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
-import { ownFolders } from './folders.ts';
 import { LocalBackups } from './local.ts';
 import { isCovered, NOT_CONFIGURED } from './settings.ts';
 import { OffsiteUploader } from './uploader.ts';
 
 const actions = () => import('./actions.ts');
 
-/** `look` has the scheduler take up changed settings; the uploader follows it. */
+interface OffsiteMeans {
+  readonly keeper: BackupKeeper;
+  readonly source: Drivers['source'];
+  /** Has the scheduler take up changed settings; the uploader follows it. */
+  readonly look: () => void;
+  /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
+  readonly prune: (target: string, newest: string) => Promise<void>;
+}
+
 export function composeOffsite(
   ground: Ground,
-  { keeper, source, look }: { keeper: BackupKeeper; source: Drivers['source']; look: () => void },
+  { keeper, source, look, prune }: OffsiteMeans,
   engine: Pick<EngineApi, 'reportBackups'>,
 ): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
   const { fleet, machine, directories } = ground;
@@ -22,7 +29,7 @@ export function composeOffsite(
   const uploader = new OffsiteUploader({
     settings: () => fleet.last.fleet.offsite,
     local,
-    prepare: () => ownFolders(directories.state, fleet.last.fleet.id),
+    prepare: async () => (await import('./folders.ts')).ownFolders(directories.state, fleet.last.fleet.id),
     upload: async (settings, round) => (await actions()).upload(ground, settings, round),
     report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
     clock: machine.clock,
@@ -47,10 +54,16 @@ export function composeOffsite(
       const now = await fleet.read();
       if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
       let taken: Outcome<unknown> = ok(null);
-      for (const target of now.targets.filter((one) => isCovered(now.fleet, one))) {
+      const { bindings, offsite } = now.fleet;
+      // A binding with a fault is refused by name, and not passed over.
+      const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
+      for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
         if (((await keeper.servedPlan(target))?.state ?? null) === null) continue;
-        const one = await keeper.take({ target, kind: 'manual', by }, signal);
-        if (!one.ok && one.refusal.code !== 'nothing-to-back-up') taken = one;
+        const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
+        // Manual backups are never deleted.
+        const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
+        if (one.ok) await prune(target, one.value.file);
+        else if (one.refusal.code !== 'nothing-to-back-up') taken = one;
       }
       const uploaded = await uploader.run(true);
       if (!taken.ok) return taken;

@@ -4,7 +4,7 @@ import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import type { OffsiteSettings } from '@idunn/release';
 import type { OffsiteBucket } from './bucket.ts';
 import type { Folders } from './folders.ts';
-import { objectOf, toDelete, toUpload } from './layout.ts';
+import { objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 
 export interface UploadRound {
@@ -12,6 +12,8 @@ export interface UploadRound {
   readonly settings: Pick<OffsiteSettings, 'recipients' | 'keepDays'>;
   readonly folders: Folders;
   readonly local: readonly LocalBackup[];
+  /** By the wall clock, after `local` was listed. */
+  readonly nowMs: number;
   /** Is told each listing of the bucket. */
   readonly saw: (stored: readonly StoredBackup[]) => void;
   readonly signal: AbortSignal;
@@ -22,6 +24,7 @@ export async function uploadRound({
   settings,
   folders,
   local,
+  nowMs,
   saw,
   signal,
 }: UploadRound): Promise<Outcome<unknown>> {
@@ -29,7 +32,7 @@ export async function uploadRound({
   const before = await bucket.list(folders.fleet);
   if (!before.ok) return before;
   saw(before.value);
-  const waiting = toUpload(local, before.value, folders.source, keepDays);
+  const waiting = toUpload(local, before.value, folders.source, keepDays, nowMs);
   let fault: Refusal | null = null;
   for (const backup of waiting) {
     const uploaded = await bucket.upload(backup, objectOf(folders.source, backup.name), recipients, signal);
@@ -41,8 +44,9 @@ export async function uploadRound({
   }
   const after = waiting.length === 0 ? before : await bucket.list(folders.fleet);
   if (!after.ok) return after;
-  const old = toDelete(after.value, folders.source, keepDays);
+  const old = toDelete(after.value, folders.source, keepDays, nowMs);
   saw(after.value.filter((one) => !old.includes(one)));
   const removed = old.length === 0 ? ok(null) : await bucket.remove(old);
+  fault ??= whyClockBehind(before.value, nowMs);
   return fault === null ? removed : refused(fault);
 }

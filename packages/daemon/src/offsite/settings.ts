@@ -33,6 +33,7 @@ export function lacksOf(fleet: Fleet): string[] {
     );
     return [
       ...(binding.state === undefined || isCovered(fleet, target) ? [] : [`the data of ${target}: ${why}`]),
+      ...(binding.prebuilt === undefined ? [] : [`the prebuilt artifacts of ${target}`]),
       ...files.map(({ field, path }) => `${path}, which ${target} names as ${field}`),
     ];
   });

@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { StoredBackup } from '@idunn/client';
 import { fileNameOf } from '@idunn/drivers';
-import { ok, refusal, refused } from '@idunn/kernel';
+import { ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import { storedAs } from './layout.ts';
+import { objectOf, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 import { type UploadRound, uploadRound } from './round.ts';
-import { AFTER_DEPLOYMENT_MS, OffsiteUploader, OVERDUE_MS, RETRY_MS } from './uploader.ts';
+import { AFTER_DEPLOYMENT_MS, OffsiteUploader, OVERDUE_MS, RETRY_MS, WAITING_LIMIT } from './uploader.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -20,6 +20,7 @@ const SETTINGS = {
   keepDays: 30,
   exclude: [],
 } as const;
+const FOLDERS = { fleet: 'f', source: 'f/m' };
 const AWAY = refused(refusal('bucket-unreachable', 'The store gave no answer.'));
 
 function bench() {
@@ -29,6 +30,7 @@ function bench() {
     stored: [] as StoredBackup[],
     store: 'up' as 'up' | 'away' | 'hangs',
     refuses: '',
+    lacks: null as Refusal | null,
     hasServed: true,
     causes: [] as string[],
     isUnsure: false,
@@ -57,13 +59,16 @@ function bench() {
       local: {
         list: async () => ({ backups: [...world.local], faults: [] }),
         hasServed: async () => world.hasServed,
-        takeFleet: async () => ok(take('main.fleet')),
+        takeFleet: async () => {
+          take('main.fleet');
+          return ok({ lacks: world.lacks });
+        },
         async remove(old) {
           world.local = world.local.filter((one) => !old.includes(one));
         },
       },
-      prepare: async () => null,
-      upload: (settings, round) => uploadRound({ ...round, bucket, settings, folders: { fleet: 'f', source: 'f/m' } }),
+      prepare: async () => FOLDERS,
+      upload: (settings, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
       report: (causes, unsure) => Object.assign(world, { causes: [...causes.keys()], isUnsure: unsure !== undefined }),
       clock: time.clock,
       timers: time,
@@ -80,7 +85,12 @@ function bench() {
     }
   };
   const subjects = () => world.stored.map(({ subject }) => subject);
-  return { world, take, start, pass, subjects };
+  const store = (source: string, inMs: number): void => {
+    const takenAt = new Date(time.clock.wallMs() + inMs).toISOString();
+    const name = fileNameOf({ target: 'shop', kind: 'scheduled', takenAt });
+    world.stored.push(storedAs(objectOf(source, name), 1) ?? assert.fail());
+  };
+  return { world, take, store, start, pass, subjects };
 }
 
 test('the fleet is backed up at once, after a target’s backup, after a deployment, and on the schedule', async () => {
@@ -122,7 +132,7 @@ test('a bucket that is away and a new daemon delay the uploads, lose none, and t
   await pass(MINUTE_MS);
   world.store = 'up';
   await pass(RETRY_MS.longest);
-  assert.deepEqual([world.stored.length, world.causes, world.isUnsure], [3, [], false]);
+  assert.deepEqual([world.stored.length, world.causes, world.isUnsure], [4, [], false]);
   assert.deepEqual([world.local.length, second.awaited(world.local)], [2, []]);
 });
 
@@ -133,6 +143,52 @@ test('one backup that cannot be uploaded keeps no other back', async () => {
   start();
   await pass(MINUTE_MS);
   assert.deepEqual([subjects(), world.causes], [['shop'], ['offsite-failed']]);
+});
+
+test('while the bucket is away, only the newest few backups are held on the disk', async () => {
+  const { world, take, start, pass } = bench();
+  world.store = 'away';
+  const uploader = start();
+  for (let day = 0; day < 5; day++) {
+    take('shop');
+    await pass(DAY_MS);
+  }
+  const of = (subject: string) => world.local.filter((one) => one.subject === subject);
+  assert.deepEqual(uploader.awaited(of('shop')), of('shop').slice(-WAITING_LIMIT).toReversed());
+  assert.equal(of('main.fleet').length, WAITING_LIMIT);
+});
+
+test('commits that cannot be had are an incident, and no reason to back up the fleet again and again', async () => {
+  const { world, start, pass } = bench();
+  world.lacks = refusal('backup-failed', 'The origin is damaged.');
+  const uploader = start();
+  await pass(10 * RETRY_MS.longest);
+  assert.deepEqual([world.stored.length, world.causes, (await uploader.run(false)).ok], [1, ['offsite-failed'], false]);
+  world.lacks = null;
+  assert.deepEqual([(await uploader.run(true)).ok, world.causes], [true, []]);
+});
+
+test('with a clock that is behind, new backups are uploaded all the same, and an incident says it', async () => {
+  const { world, take, store, start, pass, subjects } = bench();
+  for (let day = 1; day <= 40; day++) store(FOLDERS.source, day * DAY_MS);
+  take('shop');
+  start();
+  await pass(MINUTE_MS);
+  assert.deepEqual([subjects().slice(40), world.causes], [['main.fleet', 'shop'], ['offsite-failed']]);
+});
+
+test('a machine that backs up beside this one is an incident until it has stopped; the lost one is none', async () => {
+  const { world, store, start, pass } = bench();
+  store('f/old', -500);
+  const uploader = start();
+  await pass(MINUTE_MS);
+  await uploader.run(false);
+  assert.deepEqual(world.causes, []);
+  store('f/old', 0);
+  await uploader.run(false);
+  assert.deepEqual(world.causes, ['offsite-second-machine']);
+  await pass(2 * DAY_MS);
+  assert.deepEqual(world.causes, []);
 });
 
 test('I10: an upload that hangs closes no incident, and becomes overdue', async () => {

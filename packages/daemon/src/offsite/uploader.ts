@@ -2,7 +2,8 @@ import type { IncidentCode } from '@idunn/authority';
 import type { StoredBackup } from '@idunn/client';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
-import { isOfFleet, newestFirst, retained } from './layout.ts';
+import type { Folders } from './folders.ts';
+import { isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
 import type { UploadRound } from './round.ts';
 import { NOT_CONFIGURED } from './settings.ts';
@@ -13,16 +14,18 @@ export const RETRY_MS = { first: 10_000, longest: 300_000 };
 export const OVERDUE_MS = 6 * 3_600_000;
 /** A deployment has the fleet backed up, at most this often. */
 export const AFTER_DEPLOYMENT_MS = 900_000;
-const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue']);
+/** So many backups of a target wait for their upload. More would fill the disk while the bucket is away. */
+export const WAITING_LIMIT = 3;
+const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
 
 export interface UploaderMeans {
   readonly settings: () => OffsiteSettings | undefined;
   readonly local: Pick<LocalBackups, 'list' | 'hasServed' | 'takeFleet' | 'remove'>;
   /** Chooses the folders in the bucket, which the fleet's backup must name. */
-  readonly prepare: () => Promise<unknown>;
+  readonly prepare: () => Promise<Folders>;
   readonly upload: (
     settings: OffsiteSettings,
-    round: Pick<UploadRound, 'local' | 'saw' | 'signal'>,
+    round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
   ) => Promise<Outcome<unknown>>;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -40,9 +43,13 @@ export class OffsiteUploader {
   #followed: string | undefined;
   /** When the next round is due, by the wall clock. */
   #dueMs = 0;
-  #isDeployed = false;
-  /** The last backup of the fleet failed, or lacks something. */
+  /** The daemon before this one may have ended just after a deployment. */
+  #isDeployed = true;
+  /** The last backup of the fleet failed. */
   #isFleetOwed = false;
+  /** Why the last backup of the fleet lacks commits. That is no reason to take it again before its time. */
+  #lacks: Refusal | null = null;
+  #secondMachine: string | null = null;
   #behindSinceMs: number | null = null;
   #failure: { readonly because: string; readonly waitMs: number } | null = null;
   /** The names in the bucket; `null` until it has answered. */
@@ -89,10 +96,11 @@ export class OffsiteUploader {
     return this.#follow() === undefined ? null : (this.#stored?.has(name) ?? null);
   }
 
-  /** The files that must stay on this machine, because the bucket would keep them and is not known to have them. */
+  /** Of one target's files, those that must stay on this machine because the bucket is not known to have them. */
   awaited(backups: readonly LocalBackup[]): readonly LocalBackup[] {
-    const kept = retained(backups, this.#follow()?.keepDays ?? 0);
-    return backups.filter(({ name }) => kept.has(name) && this.#stored?.has(name) !== true);
+    this.#follow();
+    const newest = newestFirst(upTo(this.#means.clock.wallMs(), backups)).slice(0, WAITING_LIMIT);
+    return newest.filter(({ name }) => this.#stored?.has(name) !== true);
   }
 
   async stop(): Promise<void> {
@@ -107,7 +115,8 @@ export class OffsiteUploader {
     this.#followed = JSON.stringify(settings);
     this.#dueMs = 0;
     this.#stored = null;
-    if (settings === undefined) [this.#failure, this.#behindSinceMs] = [null, null];
+    if (settings === undefined)
+      [this.#failure, this.#behindSinceMs, this.#lacks, this.#secondMachine] = [null, null, null, null];
     return settings;
   }
 
@@ -124,7 +133,7 @@ export class OffsiteUploader {
     const [fault] = faults;
     if (fault === undefined) {
       [this.#failure, this.#behindSinceMs] = [null, null];
-      return ok(null);
+      return this.#lacks === null ? ok(null) : refused(this.#lacks);
     }
     const waitMs = this.#failure === null ? RETRY_MS.first : Math.min(this.#failure.waitMs * 2, RETRY_MS.longest);
     this.#failure = { because: `${fault.reason} ${fault.remedy}`, waitMs };
@@ -138,7 +147,7 @@ export class OffsiteUploader {
     const { local, clock, prepare, upload } = this.#means;
     const { signal } = this.#stop;
     signal.throwIfAborted();
-    await prepare();
+    const { source } = await prepare();
     const faults: Refusal[] = [];
     let listed = await local.list();
     const hasServed = await local.hasServed();
@@ -147,17 +156,25 @@ export class OffsiteUploader {
       const taken = await local
         .takeFleet(signal)
         .catch((fault: unknown) => refused(refusal('backup-failed', String(fault))));
-      if (!taken.ok) faults.push(taken.refusal);
+      if (taken.ok) this.#lacks = taken.value.lacks;
+      else faults.push(taken.refusal);
       this.#isFleetOwed = !taken.ok;
       listed = await local.list();
     }
     const followed = this.#followed;
+    const nowMs = clock.wallMs();
     const saw = (stored: readonly StoredBackup[]): void => {
-      if (followed === this.#followed) this.#stored = new Set(stored.map(({ name }) => name));
+      if (followed !== this.#followed) return;
+      this.#stored = new Set(stored.map(({ name }) => name));
+      const other = secondMachine(stored, source);
+      // It counts as stopped once it has missed a scheduled backup.
+      const nextMs = other && nextTime(settings.schedule, Date.parse(other.last));
+      const isRunning = other !== undefined && nowMs < (nextMs ?? 0) + OVERDUE_MS;
+      this.#secondMachine = isRunning ? `${other.source} also backs up this fleet, last at ${other.last}.` : null;
     };
-    const uploaded = await upload(settings, { local: hasServed ? listed.backups : [], saw, signal });
+    const uploaded = await upload(settings, { local: hasServed ? listed.backups : [], nowMs, saw, signal });
     if (!uploaded.ok) faults.push(uploaded.refusal);
-    const ofFleet = newestFirst(listed.backups.filter(isOfFleet));
+    const ofFleet = newestFirst(upTo(nowMs, listed.backups).filter(isOfFleet));
     const awaited = this.awaited(ofFleet);
     await local.remove(ofFleet.slice(1).filter((one) => !awaited.includes(one)));
     if (hasServed && faults.length === 0)
@@ -167,8 +184,7 @@ export class OffsiteUploader {
 
   /** Also due after each target's backup, so that the bindings, secrets and commits that go with it are there too. */
   #fleetDueMs({ schedule }: OffsiteSettings, backups: readonly LocalBackup[]): number {
-    const nowMs = this.#means.clock.wallMs();
-    const newest = newestFirst(backups).find(({ takenAt }) => Date.parse(takenAt) <= nowMs);
+    const [newest] = newestFirst(upTo(this.#means.clock.wallMs(), backups));
     if (newest === undefined || !isOfFleet(newest)) return 0;
     const lastMs = Date.parse(newest.takenAt);
     const scheduledMs = nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY;
@@ -180,9 +196,13 @@ export class OffsiteUploader {
     if (this.#stop.signal.aborted) return;
     const { clock, timers, report } = this.#means;
     const nowMs = clock.wallMs();
-    const causes = new Map<IncidentCode, string>(
-      this.#failure === null ? [] : [['offsite-failed', this.#failure.because]],
-    );
+    const causes = new Map<IncidentCode, string>();
+    if (this.#lacks !== null) {
+      const because = `The fleet’s backup lacks commits. ${this.#lacks.reason} Fix it, and run idunn offsite backup.`;
+      causes.set('offsite-failed', because);
+    }
+    if (this.#failure !== null) causes.set('offsite-failed', this.#failure.because);
+    if (this.#secondMachine !== null) causes.set('offsite-second-machine', this.#secondMachine);
     if (this.#behindSinceMs !== null && nowMs > this.#behindSinceMs + OVERDUE_MS) {
       causes.set('offsite-overdue', `Uploads are behind since ${new Date(this.#behindSinceMs).toISOString()}.`);
     }

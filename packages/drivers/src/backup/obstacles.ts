@@ -33,8 +33,13 @@ function mountOf(path: string): string {
   return points.filter((point) => real.startsWith(`${point}/`)).toSorted((a, b) => b.length - a.length)[0] ?? '/';
 }
 
+const REFUSED = 'A restore here would be refused.';
+
+/** Whether a backup's warning is one of `obstaclesTo`. */
+export const isObstacle = (warning: string): boolean => warning.startsWith(REFUSED);
+
 /** Warns of what would stop a restore of this backup into this state today, while there is time to mend it. */
 export function obstaclesTo(state: StateContract, scratch: string, size: Size): readonly string[] {
   const obstacle = whyImmovable(state) ?? whyNoRoomBeside(state, scratch, size);
-  return obstacle === null ? [] : [`A restore here would be refused. ${obstacle.reason} ${obstacle.remedy}`];
+  return obstacle === null ? [] : [`${REFUSED} ${obstacle.reason} ${obstacle.remedy}`];
 }

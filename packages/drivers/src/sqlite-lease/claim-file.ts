@@ -32,7 +32,7 @@ import { z } from 'zod';
 import { isErrno } from '../errors.ts';
 import { leaseCarriers, OWN_FILES } from './lease-carriers.ts';
 
-const CLAIM_FILE = `${OWN_FILES}claim.json`;
+export const CLAIM_FILE = `${OWN_FILES}claim.json`;
 const LARGEST_CLAIM_BYTES = 65_536;
 
 const claimSchema = z.strictObject({

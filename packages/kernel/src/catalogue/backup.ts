@@ -19,6 +19,12 @@ export const backupErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'backup-binding-invalid': {
+    reason: 'The binding of a target with state has a fault, so its backups may not be taken or uploaded.',
+    remedy: 'Run idunn backup TARGET --list, which shows the fault. Correct it, and run that again.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'backup-failed': {
     reason: 'A backup could not be taken. Older backups are untouched.',
     remedy: 'Remove the cause and run idunn backup. A scheduled backup is tried again within five minutes.',

@@ -39,6 +39,13 @@ export const offsiteErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'offsite-second-machine': {
+    reason: 'Another machine also backs up this fleet, so both may serve, each with its own data.',
+    remedy:
+      'Run idunn fleet down on the one that should not serve, and keep its daemon from starting. The incident closes once that machine has missed a scheduled backup.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'offsite-overdue': {
     reason: 'Backups have waited more than six hours for their upload.',
     remedy: 'Check the network and the store; idunn offsite list shows what waits.',

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { answered, type StoredBackup, type TargetRecovery } from '@idunn/client';
+import type { Context } from '../context.ts';
+import { bringBack } from './bring-back.ts';
+
+const context = {
+  environment: { nowMs: () => Date.parse('2027-01-01T05:00:00Z') },
+  client: { status: async () => answered({ targets: [] }) },
+} as unknown as Context;
+const SHOP: TargetRecovery = {
+  target: 'shop',
+  fault: null,
+  wasUp: false,
+  commit: null,
+  machine: null,
+  isInRegion: false,
+  state: null,
+  repository: null,
+};
+const resultOf = async (recovery: TargetRecovery) =>
+  (await bringBack(context, [recovery], () => assert.fail()))[0] ?? assert.fail();
+
+test('a target whose binding has a fault has failed', async () => {
+  const { outcome, note } = await resultOf({ ...SHOP, fault: 'shop.toml:3: unknown key' });
+  assert.equal(outcome, 'failed');
+  assert.match(note ?? '', /shop.toml:3: unknown key/);
+});
+
+test('a disk that is kept names the backup that is not restored, its age, and how to take it', async () => {
+  const backup = { name: 'shop_3.tar.gz', takenAt: '2027-01-01T03:00:00.000Z' } as StoredBackup;
+  const { note } = await resultOf({ ...SHOP, state: { root: '/srv/shop', isClaimed: true, backup } });
+  assert.match(note ?? '', /03:00:00 UTC \(2 ?h.* ago\) was not restored.*idunn offsite fetch shop_3.tar.gz/);
+});
