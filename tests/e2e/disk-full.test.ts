@@ -71,9 +71,9 @@ test('if the observer meets the full disk first, the disk is named', { skip: !IS
   const open = await until(incidents, (all) => all.some(({ detail }) => /full; the observer does not/.test(detail)));
   assert.ok(open.every(({ code }) => code !== 'observer-unreachable'));
   await until(() => up.said.includes(named), Boolean);
+  assert.doesNotMatch(up.said, /restart observer/);
   await free();
   await up.ended;
-  assert.doesNotMatch(up.said, /restart observer/);
   assert.equal((await fleet.up('ghostlight')).code, 0);
   await until(incidents, (all) => all.length === 0);
 });

@@ -1,6 +1,6 @@
 import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../user/words.ts';
-import type { Finding, LossKind } from './findings.ts';
+import type { CopyFinding, LossKind } from './findings.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {
@@ -32,7 +32,7 @@ export type CopyAnswer =
   | {
       readonly kind: 'copied';
       readonly bytes: number;
-      readonly losses?: readonly Finding<LossKind>[];
+      readonly losses?: readonly CopyFinding<LossKind>[];
       readonly omissions?: readonly string[];
       readonly warnings?: readonly string[];
       readonly servers?: readonly string[];

@@ -28,7 +28,7 @@ export const WARNINGS = {
 const NAMED_LIMIT = 10;
 const PATH_CHARACTERS = 300;
 
-export interface Finding<Kind> {
+export interface CopyFinding<Kind> {
   readonly kind: Kind;
   /** A path, followed by the words for the kind. */
   readonly text: string;
@@ -51,7 +51,7 @@ export class CopyFindings<Kind extends string = string> {
     if (found.count <= NAMED_LIMIT) found.named.push(`${cut(path)}${detail === undefined ? '' : ` (${cut(detail)})`}`);
   }
 
-  get all(): readonly Finding<Kind>[] {
+  get all(): readonly CopyFinding<Kind>[] {
     return [...this.#kinds].flatMap(([kind, { named, count }]) =>
       [...named, ...(count > named.length ? [`each of ${count - named.length} more`] : [])].map((what) => ({
         kind,
