@@ -10,6 +10,7 @@ export const INCIDENT_CODES = [
   'backup-binding-invalid',
   'backup-failed',
   'backup-overdue',
+  'backup-unrestorable',
   'binding-missing',
   'certificate-order-failed',
   'claim-unreadable',

@@ -115,7 +115,7 @@ test('what would stop a restore is an incident until a backup is free of it; oth
   };
   warn('An index is odd.', 'A restore here would be refused. There is no room.');
   await pass(2 * RETRY_MS);
-  assert.deepEqual([seen.attempts, seen.pruned, seen.causes], [1, 1, ['backup-failed']]);
+  assert.deepEqual([seen.attempts, seen.pruned, seen.causes], [1, 1, ['backup-unrestorable']]);
   warn('An index is odd.');
   await pass(DAY_MS);
   assert.deepEqual([seen.attempts, seen.causes], [2, []]);

@@ -9,8 +9,8 @@ import type { BackupSettings } from './settings.ts';
 const LOOK_AGAIN_MS = 60_000;
 export const RETRY_MS = 300_000;
 export const OVERDUE_MS = 3_600_000;
-const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overdue']);
-const FAILED: ReadonlySet<IncidentCode> = new Set(['backup-failed']);
+const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overdue', 'backup-unrestorable']);
+const UNRESTORABLE: ReadonlySet<IncidentCode> = new Set(['backup-unrestorable']);
 
 export interface SchedulerMeans {
   readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
@@ -147,16 +147,14 @@ export class BackupScheduler {
     for (const [target, watched] of this.#watched) {
       const { dueMs, failure, obstacles } = watched;
       const causes = new Map(this.#faulty.has(target) ? [faultOf(target)] : []);
-      if (obstacles?.[0] !== undefined) {
-        causes.set('backup-failed', `The backup was taken. ${obstacles[0]} The next scheduled backup checks it again.`);
-      }
+      if (obstacles?.[0] !== undefined) causes.set('backup-unrestorable', obstacles[0]);
       if (failure !== null) causes.set('backup-failed', failure.because);
       if (dueMs !== 'unread' && nowMs > dueMs + OVERDUE_MS) {
         causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);
       }
       // What an earlier daemon reported stays open until a backup has succeeded (I10).
       const isOpen = dueMs === 'unread' ? this.#working !== null : dueMs <= nowMs;
-      report(target, causes, isOpen ? CODES : obstacles === undefined ? FAILED : undefined);
+      report(target, causes, isOpen ? CODES : obstacles === undefined ? UNRESTORABLE : undefined);
       if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));
     }
     this.#cancelTimer?.();

@@ -27,6 +27,11 @@ test('the newest few stay, and the last of each kept day', () => {
   assert.deepEqual(hoursOf(stored.filter((one) => !old.includes(one))), [47, 71, 89, 90, 91, 92, 93, 94, 95]);
 });
 
+test('a machine that begins a new folder does not upload again what the old folder has pruned', () => {
+  const stored = Array.from({ length: 10 }, (_, day) => at(OLD, 'shop', 500 + 24 * day));
+  assert.deepEqual(hoursOf(toUpload([at(NEW, 'shop', 1), at(NEW, 'shop', 900)], stored, NEW, 3, NOW_MS)), [900]);
+});
+
 test('a machine deletes only its own, never the newest of a subject, and uploads nothing twice', () => {
   const backups = (source: fc.Arbitrary<string>) =>
     fc.array(

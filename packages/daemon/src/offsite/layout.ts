@@ -75,7 +75,8 @@ export function toUpload<T extends Dated>(
   keepDays: number,
   nowMs: number,
 ): T[] {
-  const kept = retained(upTo(nowMs, [...local, ...stored.filter((one) => one.source === source)]), keepDays);
+  // With the folders that it replaced: a machine whose identity has changed still has backups that were pruned there.
+  const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays);
   const there = new Set(stored.map(({ name }) => name));
   return newestFirst(local)
     .toReversed()

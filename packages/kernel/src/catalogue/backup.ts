@@ -31,6 +31,12 @@ export const backupErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'backup-unrestorable': {
+    reason: 'A scheduled backup was taken, but this machine could not restore it now.',
+    remedy: 'Remove the cause that is named. The next scheduled backup checks it again.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'backup-overdue': {
     reason: 'A scheduled backup is more than an hour late.',
     remedy: 'Check that the disks of the state and of state.backup_root answer; idunn backup --list shows the newest.',

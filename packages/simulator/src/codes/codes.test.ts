@@ -44,6 +44,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'backup-not-accepted': 'the answer to a restore of a target without state',
   'backup-overdue': 'the daemon reports it; the simulated world schedules no backups',
   'backup-unreadable': 'the answer to a restore; restore.test.ts reaches it',
+  'backup-unrestorable': 'the daemon reports it; the simulated world schedules no backups',
   'backup-binding-invalid': 'the daemon reports it; the simulated world schedules no backups',
   'offsite-second-machine': 'the daemon reports it; the simulated world schedules no backups',
   'offsite-failed': 'the daemon reports it; the simulated world schedules no backups',
