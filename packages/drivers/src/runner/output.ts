@@ -20,25 +20,30 @@ export class LastLines {
   }
 
   add(stream: Stream, chunk: Buffer): void {
-    for (const text of this.#streams[stream].split(chunk)) this.#push(stream, text);
+    for (const text of this.#streams[stream].split(chunk)) this.#line(this.#keep(stream, text));
+  }
+
+  /** For output past the limit. An event for each line of a flood would stall the daemon for seconds. */
+  addQuietly(stream: Stream, chunk: Buffer): void {
+    for (const text of this.#streams[stream].split(chunk).slice(-LAST_LINES)) this.#keep(stream, text);
   }
 
   /** The lines so far, unfinished ones included. */
   end(): readonly string[] {
     for (const stream of ['stdout', 'stderr'] as const) {
       const rest = this.#streams[stream].rest();
-      if (rest !== '') this.#push(stream, rest);
+      if (rest !== '') this.#line(this.#keep(stream, rest));
     }
     const all = [...this.#streams.stdout.last, ...this.#streams.stderr.last];
     return all.toSorted((left, right) => left.order - right.order).map(({ text }) => text);
   }
 
-  #push(stream: Stream, text: string): void {
+  #keep(stream: Stream, text: string): string {
     const cut = text.slice(0, LINE_LIMIT_CHARACTERS).toWellFormed();
     const { last } = this.#streams[stream];
     last.push({ order: this.#count++, text: cut });
     if (last.length > LAST_LINES) last.shift();
-    this.#line(cut);
+    return cut;
   }
 }
 
@@ -83,7 +88,8 @@ export class StepOutput {
   async add(stream: Stream, chunk: Buffer): Promise<'within' | 'over'> {
     const room = Math.max(0, this.#limitBytes - this.bytes);
     this.bytes += chunk.length;
-    this.#last.add(stream, chunk);
+    this.#last.add(stream, chunk.subarray(0, room));
+    this.#last.addQuietly(stream, chunk.subarray(room));
     if (room > 0) {
       this.#writing = this.#writing.then(() => this.#file.writeFile(chunk.subarray(0, room)));
       await this.#writing;
