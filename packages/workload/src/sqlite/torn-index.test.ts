@@ -42,6 +42,8 @@ test('an index that stays torn fails the read in the end, and any other error at
   for (const [error, expected] of [
     [{ errcode: 264 }, 100],
     [{ code: 'SQLITE_READONLY_RECOVERY' }, 100],
+    [{ errcode: 1288 }, 100],
+    [{ code: 'SQLITE_READONLY_CANTINIT' }, 100],
     [{}, 1],
   ]) {
     let tries = 0;

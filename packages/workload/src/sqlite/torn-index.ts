@@ -1,11 +1,13 @@
 /** Tries of one read. Each fails only when it meets a commit; a writer that died in one fails them all. */
 const TRIES = 100;
-const SQLITE_READONLY_RECOVERY = 264;
+/** By number for node:sqlite, and by name for better-sqlite3. */
+const TORN_INDEX: ReadonlySet<unknown> = new Set([264, 'SQLITE_READONLY_RECOVERY', 1288, 'SQLITE_READONLY_CANTINIT']);
 
 /**
- * Repeats a read that met the header of the WAL index half written. A connection that may write reads the header again
- * under the write lock. One that may only read, as a candidate with its own user, is told to recover the database
- * although the commit has ended by then. `read` must have no effect.
+ * Repeats a read that raced a commit in the WAL index. A connection that may write resolves such a race under a lock.
+ * A read-only one, as of a candidate with its own user, gets an error although the commit has ended by then:
+ * `RECOVERY` if it read a half-written header, and `CANTINIT` if every read mark is newer than the header that it read
+ * (`walTryBeginRead` in SQLite's `wal.c`). `read` must have no effect.
  */
 export function retryTornIndex<T>(read: () => T): T {
   for (let tried = 1; ; tried += 1) {
@@ -17,8 +19,7 @@ export function retryTornIndex<T>(read: () => T): T {
   }
 }
 
-/** As node:sqlite says it, and as better-sqlite3 does. */
 function isTornIndex(error: unknown): boolean {
   const { errcode, code } = Object(error) as { errcode?: unknown; code?: unknown };
-  return errcode === SQLITE_READONLY_RECOVERY || code === 'SQLITE_READONLY_RECOVERY';
+  return TORN_INDEX.has(errcode) || TORN_INDEX.has(code);
 }
