@@ -49,11 +49,11 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   const { recipe, binding, fleet, policy, places, ...published } = await fileSchemas();
   const idunn = await commandLine();
   const addHost = await imported<(command: Command, environment: object) => void>(
-    'cli/src/program-remote.ts',
+    'cli/src/program/remote.ts',
     'hostOption',
   );
   addHost(idunn, { argv: [] });
-  (await imported<(command: Command) => void>('cli/src/program-tenant.ts', 'socketOption'))(idunn);
+  (await imported<(command: Command) => void>('cli/src/program/tenant.ts', 'socketOption'))(idunn);
   const file = (title: string, explained: string, schema: Schema = {}): string =>
     page(title, `${explained} says what each key means.${NOTATION}`, ...fileSections(schema, '##'));
   const ladderFiles = Object.entries({ ...published, places: places ?? {} }).flatMap(([name, schema]) => [

@@ -7,7 +7,7 @@ import {
   messageOf,
   readActivation,
 } from '@idunn/workload/attending';
-import { AttendedBook } from './book.ts';
+import { AttendedBook } from './attended-file.ts';
 import { Coalescer } from './coalescer.ts';
 import { LIMITS } from './limits.ts';
 import type { ProbeResult } from './model/reading.ts';

@@ -13,15 +13,6 @@ export { chooseFlip, hasNoProcess, whyLinkBarsRollback, whyMoved } from './decis
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
 export { type Effect, type EffectKind, effectKey } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';
-export type * from './engine/api.ts';
-export type * from './engine/batches-api.ts';
-export { createEngine } from './engine/create-engine.ts';
-export { inSlices } from './engine/in-slices.ts';
-export { blankTarget } from './engine/intake.ts';
-export type * from './engine/moves-api.ts';
-export type * from './engine/releases-api.ts';
-export type * from './engine/rollouts-api.ts';
-export type * from './engine/site-api.ts';
 export {
   type Memory,
   Stepper,
@@ -29,8 +20,17 @@ export {
   type StepperResult as Step,
   type StepperSetting,
   type StepperSetting as Setting,
-} from './engine/stepper.ts';
-export { deleteRecords, recordsOf } from './engine/target-records.ts';
+} from './engine/actor/stepper.ts';
+export type * from './engine/api.ts';
+export type * from './engine/batches/batches-api.ts';
+export { createEngine } from './engine/create-engine.ts';
+export { inSlices } from './engine/in-slices.ts';
+export { blankTarget } from './engine/intake/intake.ts';
+export type * from './engine/life/releases-api.ts';
+export type * from './engine/region/moves-api.ts';
+export { deleteRecords, recordsOf } from './engine/removal/target-records.ts';
+export type * from './engine/rollout/rollouts-api.ts';
+export type * from './engine/site/site-api.ts';
 export { INCIDENT_CODES, type IncidentCode } from './model/incident-code.ts';
 export * from './model/phase.ts';
 export {

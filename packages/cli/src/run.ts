@@ -4,11 +4,11 @@ import { CommanderError } from 'commander';
 import { leaveServer, refuse } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
-import { withOwnCommand } from './other-tools.ts';
-import { program } from './program.ts';
-import { fullName } from './program-here.ts';
-import { ANSWERED, hostOption } from './program-remote.ts';
-import { socketOption } from './program-tenant.ts';
+import { fullName } from './program/here.ts';
+import { withOwnCommand } from './program/other-tools.ts';
+import { program } from './program/program.ts';
+import { ANSWERED, hostOption } from './program/remote.ts';
+import { socketOption } from './program/tenant.ts';
 
 /** Runs the words of the command line; answers the exit code. Nothing is done before all of them are checked (F6). */
 export async function run(environment: Environment): Promise<number> {

@@ -1,7 +1,7 @@
 import { carrierFor } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';
 

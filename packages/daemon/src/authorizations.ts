@@ -2,8 +2,8 @@ import type { AuthorizationAnswer, Authorizations, Keys } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, verificationKey } from '@idunn/kernel';
 import type { AcceptedAuthorization, AuthorizationBook, BindingDocument } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
+import type { Ground } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import type { Ground } from './ground.ts';
 
 /** Release authorizations as the API speaks of them, over the book and the bindings as they stand now. */
 export function authorizationParts(

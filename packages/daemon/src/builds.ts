@@ -4,8 +4,8 @@ import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Binding, type BuildShelf, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
+import type { Ground } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import type { Ground } from './ground.ts';
 import { whyOnlyHere } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 

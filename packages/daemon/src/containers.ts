@@ -4,7 +4,7 @@ import type { DriverTrial, ProcessManager } from '@idunn/drivers';
 import type { ReleaseImages } from '@idunn/drivers/containers';
 import type { Digest } from '@idunn/kernel';
 import { type ReleasePort, releaseDirectory } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 
 interface ContainerParts {
   readonly images: ReleaseImages;

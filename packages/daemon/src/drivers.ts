@@ -73,10 +73,10 @@ import {
 import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { withImages } from './containers.ts';
+import { type Ground, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
-import { type Ground, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { SecretGrant } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 import { admittedSecrets } from './replicas.ts';
 
 /** Rails wants 64 characters, and Django 50. */

@@ -29,8 +29,8 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { pino } from 'pino';
+import { ALL_KINDS, openGround } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
-import { ALL_KINDS, openGround } from './ground.ts';
 import { restoreFleet } from './maintenance/restore.ts';
 import { archiverSite } from './maintenance/unpack.ts';
 import { listRecords } from './records.ts';

@@ -18,9 +18,9 @@ import {
 import { faultsOf, renderFaults } from '@idunn/release';
 import { problemOf } from './api/answer.ts';
 import { compose } from './compose.ts';
+import { type DaemonHost, openGround } from './context.ts';
 import { ending } from './ending.ts';
 import { fileLog } from './file-log.ts';
-import { type DaemonHost, openGround } from './ground.ts';
 import { MACHINE } from './machine.ts';
 import { notifyReady } from './systemd.ts';
 

@@ -3,7 +3,7 @@ import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
 import { containersOn } from './containers.ts';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 
 /** Both load the driver by `await import`: a fleet that does not use it never has it in memory. */
 interface ManagerEntry {

@@ -3,8 +3,8 @@ import type { MigrationPort } from '@idunn/authority';
 import { createMigrationDriver } from '@idunn/drivers';
 import { BackupKeeper } from './backups/keeper.ts';
 import { backupDirectory } from './backups/settings.ts';
+import type { Ground } from './context.ts';
 import { type Drivers, hiddenFromSteps } from './drivers.ts';
-import type { Ground } from './ground.ts';
 
 export function createMigrations(ground: Ground, drivers: Drivers): MigrationPort {
   const { workload, backup, lease, release } = drivers;

@@ -2,8 +2,8 @@ import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
 import type { PushParts } from './api/push-routes.ts';
+import type { Ground } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import type { Ground } from './ground.ts';
 
 const DEFAULT_MAX_BYTES = 1_024 ** 3;
 

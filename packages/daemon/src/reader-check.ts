@@ -2,7 +2,7 @@ import type { DoctorCheck } from '@idunn/client';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
-import type { DaemonHost } from './ground.ts';
+import type { DaemonHost } from './context.ts';
 
 /** Origins on a disk that does not answer are given up then. */
 const PATIENCE_MS = 10_000;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ReleaseRecord, type RevocationPort, releaseSchema } from '@idunn/authority';
 import { REVOCATIONS } from '@idunn/client';
 import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
-import { namesIn } from './maintenance/site.ts';
+import { namesIn } from './maintenance/context.ts';
 
 /**
  * One file for each revoked build, beside the releases. Neither a restore of the fleet nor `upgrade --back` touches

@@ -3,8 +3,8 @@ import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/parts.ts';
+import type { Ground } from './context.ts';
 import { credentialUsers } from './graph/admitted.ts';
-import type { Ground } from './ground.ts';
 import { admittedSecrets } from './replicas.ts';
 
 type Listed = SecretList['secrets'][number];

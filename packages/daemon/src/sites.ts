@@ -3,7 +3,7 @@ import type { RoutePort, SitePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { createSiteDriver, FileServer, fileServerBuild, moveToScope, SiteRoutes } from '@idunn/drivers';
 import type { DigestMemo } from '@idunn/release';
-import { type Ground, ROUTED_SITES } from './ground.ts';
+import { type Ground, ROUTED_SITES } from './context.ts';
 
 /** What static targets stand on. */
 export interface Sites {

@@ -12,7 +12,7 @@ import {
   type DigestMemo,
   type ReleasePort,
 } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 
 /** What runs in a sandbox over sealed files: the checkers of contracts, and compilers. */
 export interface Tools {

@@ -3,7 +3,7 @@ import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
 import { catalogue } from '@idunn/kernel';
 import { compileRoute, fleetOn, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import type { Ground } from './context.ts';
 import { MANAGERS } from './managers.ts';
 import { PROXIES } from './routes/proxies.ts';
 

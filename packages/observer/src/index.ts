@@ -1,2 +1,2 @@
-export { OBSERVER_KINDS } from './book/records.ts';
 export { type Installation, observerInstallation } from './installation.ts';
+export { OBSERVER_KINDS } from './ledger/records.ts';

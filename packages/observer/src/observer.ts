@@ -25,8 +25,8 @@ import {
   type VerifiedPresence,
   verifyPresence,
 } from '@idunn/readiness';
-import type { Book } from './book/book.ts';
-import type { Trails } from './book/trails.ts';
+import type { Book } from './ledger/ledger.ts';
+import type { Trails } from './ledger/trails.ts';
 import { REFRESH_MS } from './limits.ts';
 import { pages } from './voice/pages.ts';
 import type { SignedLine, Voice } from './voice/voice.ts';

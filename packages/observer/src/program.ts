@@ -13,9 +13,9 @@ import {
   type Timers,
   verificationKey,
 } from '@idunn/kernel';
-import { OBSERVER_KINDS } from './book/records.ts';
 import { makePrivateDirectory } from './edge/directories.ts';
 import { readLaunch } from './launch/launch-document.ts';
+import { OBSERVER_KINDS } from './ledger/records.ts';
 import { TAKE_OVER_EVERY_MS, TAKE_OVER_HURRIES, TAKE_OVER_HURRY_MS } from './limits.ts';
 import { channel } from './self/channel.ts';
 import { incumbentDial } from './self/incumbent-dial.ts';

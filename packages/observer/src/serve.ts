@@ -9,9 +9,9 @@ import {
   type VerificationKey,
 } from '@idunn/kernel';
 import { peerOf } from '@idunn/kernel/ownership';
-import { openBook } from './book/book.ts';
 import { openTrails } from './edge/sqlite-trails.ts';
 import type { ObserverLaunch } from './launch/launch-document.ts';
+import { openBook } from './ledger/ledger.ts';
 import { daemonLinks } from './link/daemon-links.ts';
 import { createObserver } from './observer.ts';
 import { workloadConnections } from './presence/workload-connections.ts';

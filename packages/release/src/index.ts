@@ -15,14 +15,14 @@ export { prepareTree } from './adapters/windows-tree.ts';
 export type { AuditCheck } from './audit/check.ts';
 export { auditInThread } from './audit/in-thread.ts';
 export type { AuditRequest } from './audit/request.ts';
+export { verifyAuthorization } from './authorization/frozen.ts';
+export { AUTHORIZATION_KIND } from './authorization/record.ts';
 export {
   type AcceptedAuthorization,
   type AuthorizationBook,
   type Authorized,
   createAuthorizationBook,
-} from './authorization/book.ts';
-export { verifyAuthorization } from './authorization/frozen.ts';
-export { AUTHORIZATION_KIND } from './authorization/record.ts';
+} from './authorization/store.ts';
 export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { addressOf } from './binding/graph.ts';

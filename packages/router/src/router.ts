@@ -14,7 +14,7 @@ import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
 import type { RouteMetrics, SwitchReport } from './proxy/route-counts.ts';
-import { SettingsBook } from './proxy/settings-book.ts';
+import { SettingsBook } from './proxy/settings-cache.ts';
 import type { ShareRequest } from './proxy/share.ts';
 import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';

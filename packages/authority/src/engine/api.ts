@@ -8,11 +8,11 @@ import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
 import type { ExpectedPause } from '../records/transaction.ts';
 import type { UpRequest } from '../records/up.ts';
-import type { BatchesApi } from './batches-api.ts';
-import type { MovesApi, RegionTrouble } from './moves-api.ts';
-import type { ReleasesApi } from './releases-api.ts';
-import type { RolloutsApi } from './rollouts-api.ts';
-import type { FlipView } from './site-api.ts';
+import type { BatchesApi } from './batches/batches-api.ts';
+import type { ReleasesApi } from './life/releases-api.ts';
+import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
+import type { RolloutsApi } from './rollout/rollouts-api.ts';
+import type { FlipView } from './site/site-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
 
 export type * from './target-api.ts';

@@ -7,15 +7,15 @@ import type { GraphEvidence } from '../model/graph-evidence.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { EngineEvent } from './api.ts';
-import type { DiskWatch } from './disk-watch.ts';
-import type { IncidentBook } from './incident-book.ts';
+import type { DiskWatch } from './incidents/disk-watch.ts';
+import type { IncidentBook } from './incidents/incident-tracker.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { ReleaseBook } from './life/release-book.ts';
+import type { ReleaseBook } from './life/release-registry.ts';
 import type { TakeOffs } from './life/take-offs.ts';
 import type { TargetMachines } from './machines/target-machines.ts';
-import type { StateQuestions } from './state-questions.ts';
-import type { TrustQuestions } from './trust-questions.ts';
+import type { StateQuestions } from './state/state-questions.ts';
+import type { TrustQuestions } from './trust/trust-questions.ts';
 
 /** What every actor shares. */
 export interface EngineCore {

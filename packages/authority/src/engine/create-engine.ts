@@ -8,8 +8,8 @@ import { type EngineOptions, type EnginePorts, type FleetPorts, fleetPortsOf } f
 import { MachineSilent } from '../ports/machine-link.ts';
 import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
-import { TargetActor } from './actor.ts';
-import { takeUp, wakeActor } from './adopt.ts';
+import { TargetActor } from './actor/actor.ts';
+import { takeUp, wakeActor } from './actor/adopt.ts';
 import type {
   Command,
   EngineApi,
@@ -19,39 +19,39 @@ import type {
   TargetView,
   Withdrawal,
 } from './api.ts';
-import { BatchBook } from './batch-book.ts';
-import { Collections } from './collect.ts';
+import { BatchBook } from './batches/batch-runner.ts';
 import type { EngineCore } from './core.ts';
-import { DiskWatch } from './disk-watch.ts';
-import { GraphBook } from './graph-book.ts';
+import { portsOf } from './evidence/taken-ports.ts';
+import { GraphBook } from './graph/graph-reader.ts';
 import { inSlices } from './in-slices.ts';
-import { type Causes, IncidentBook } from './incident-book.ts';
-import { takeIn } from './intake.ts';
-import { JobBook } from './job-book.ts';
+import { DiskWatch } from './incidents/disk-watch.ts';
+import { type Causes, IncidentBook } from './incidents/incident-tracker.ts';
+import { LinkWatch } from './incidents/link-watch.ts';
+import { RouteWatch } from './incidents/route-watch.ts';
+import { StopBook } from './incidents/stop-watch.ts';
+import { UnrecordedWatch } from './incidents/unrecorded-watch.ts';
+import { VerdictWatch } from './incidents/verdict-watch.ts';
+import { takeIn } from './intake/intake.ts';
+import { withdraw } from './intake/withdraw.ts';
+import { JobBook } from './jobs/job-scheduler.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
 import { ReleaseDesk } from './life/release-desk.ts';
-import { LinkWatch } from './link-watch.ts';
 import { TargetMachines } from './machines/target-machines.ts';
-import { MoveBook } from './move-book.ts';
-import { troubleReporter } from './region-troubles.ts';
-import { ReplicaBook } from './replicas/replica-book.ts';
+import { MoveBook } from './region/move-coordinator.ts';
+import { troubleReporter } from './region/region-troubles.ts';
+import { Collections } from './removal/collect.ts';
+import { ReplicaBook } from './replicas/replica-coordinator.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
 import { Shunning } from './replicas/shunning.ts';
-import { RolloutBook } from './rollout-book.ts';
-import { RouteWatch } from './route-watch.ts';
+import { RolloutBook } from './rollout/rollout-control.ts';
 import { isoAt, transactionView } from './show.ts';
-import { SiteWatch } from './site-watch.ts';
-import { StateCheck } from './state-check.ts';
-import { StateWatch } from './state-watch.ts';
-import { StopBook } from './stop-book.ts';
+import { SiteWatch } from './site/site-watch.ts';
+import { StateCheck } from './state/state-check.ts';
+import { StateWatch } from './state/state-watch.ts';
 import { Subscriptions } from './subscriptions.ts';
-import { portsOf } from './taken-ports.ts';
-import { TrustWatch } from './trust-watch.ts';
-import { UnrecordedWatch } from './unrecorded-watch.ts';
-import { VerdictWatch } from './verdict-watch.ts';
-import { targetView } from './views.ts';
-import { withdraw } from './withdraw.ts';
+import { TrustWatch } from './trust/trust-watch.ts';
+import { targetView } from './views/views.ts';
 
 /**
  * The engine: load, decide, persist by compare-and-swap, act, observe, persist. Woken by commands, driver events,

@@ -1,12 +1,12 @@
 import { type MachinePorts, machineFor } from '../ports/engine-ports.ts';
 import type { ObserverEvent, ObserverPort } from '../ports/observer-port.ts';
 import type { RouteEvent } from '../ports/route-port.ts';
-import type { TargetActor } from './actor.ts';
+import type { TargetActor } from './actor/actor.ts';
 import type { EngineCore } from './core.ts';
-import type { ReplicaBook } from './replicas/replica-book.ts';
+import type { RouteWatch } from './incidents/route-watch.ts';
+import type { VerdictWatch } from './incidents/verdict-watch.ts';
+import type { ReplicaBook } from './replicas/replica-coordinator.ts';
 import type { Shunning } from './replicas/shunning.ts';
-import type { RouteWatch } from './route-watch.ts';
-import type { VerdictWatch } from './verdict-watch.ts';
 
 interface Audience {
   readonly actors: ReadonlyMap<string, TargetActor>;

@@ -4,9 +4,9 @@ import type { RolloutContract } from '@idunn/release';
 import type { RouteCapabilities } from '../ports/route-port.ts';
 import type { EndedRun } from '../records/jobs.ts';
 import type { MigrationView } from '../records/migration.ts';
-import type { RolloutView } from './rollouts-api.ts';
-import type { StaticView } from './site-api.ts';
-import type { WaitNote } from './wait-note.ts';
+import type { WaitNote } from './actor/wait-note.ts';
+import type { RolloutView } from './rollout/rollouts-api.ts';
+import type { StaticView } from './site/site-api.ts';
 
 export type { WaitNote };
 

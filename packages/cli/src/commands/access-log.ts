@@ -2,8 +2,8 @@ import type { AccessLine } from '@idunn/client';
 import { openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { pastInstantMs } from '../program/when.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { pastInstantMs } from '../when.ts';
 import type { LogsOptions } from './logs.ts';
 
 const LINES_DEFAULT = 100;

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { type Answer, type ArtifactRequest, answered, declined } from '@idunn/client';
-import type { ArtifactWord } from '../artifact-option.ts';
 import type { Context } from '../context.ts';
 import { artifactFile, type LocalArtifact } from '../edge/artifact-file.ts';
+import type { ArtifactWord } from '../program/artifact-option.ts';
 import { printable } from '../render/print.ts';
 import { bytes } from '../render/words.ts';
 

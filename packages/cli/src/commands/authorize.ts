@@ -20,10 +20,10 @@ import {
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { instantMs } from '../program/when.ts';
 import { authorizationLines } from '../render/authorization.ts';
 import { printJson } from '../render/print.ts';
 import { table } from '../render/table.ts';
-import { instantMs } from '../when.ts';
 
 export interface AuthorizeOptions extends CommonOptions {
   readonly commit?: string;

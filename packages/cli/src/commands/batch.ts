@@ -10,8 +10,8 @@ import {
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { expectOf } from '../preconditions.ts';
-import { PARALLEL_LIMIT } from '../program-batch.ts';
+import { PARALLEL_LIMIT } from '../program/batch.ts';
+import { expectOf } from '../program/preconditions.ts';
 import { renderBatch, renderBatchPlan, renderScheduled } from '../render/batch.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { nearest } from '../render/words.ts';

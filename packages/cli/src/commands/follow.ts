@@ -1,6 +1,6 @@
 import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
 import { type Context } from '../context.ts';
-import type { PreconditionOptions } from '../preconditions.ts';
+import type { PreconditionOptions } from '../program/preconditions.ts';
 import { printJson } from '../render/print.ts';
 import { type Reporter, type ReportKind, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';

@@ -3,9 +3,9 @@ import { createKeyFile, type KeyRecord, keyRecordPath, loadKeyRecord } from '@id
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { instantMs } from '../program/when.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
-import { instantMs } from '../when.ts';
 import { defaultKeyFile, plain } from './authorize.ts';
 import type { OperationOptions } from './restart.ts';
 import { run } from './submit.ts';

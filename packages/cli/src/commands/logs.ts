@@ -2,8 +2,8 @@ import type { LogEnd, LogLine, LogLines, LogQuery } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { pastInstantMs } from '../program/when.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
-import { pastInstantMs } from '../when.ts';
 
 export interface LogsOptions extends CommonOptions {
   readonly lines?: number;

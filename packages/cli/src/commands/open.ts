@@ -6,9 +6,9 @@ import { EXIT } from '../exit.ts';
 import { browserOf, sendBrowser } from '../page/browser.ts';
 import { openStarted } from '../page/first-start.ts';
 import { portsFor, startRelay } from '../page/relay.ts';
+import { instantMs } from '../program/when.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
-import { instantMs } from '../when.ts';
 
 export interface OpenOptions extends CommonOptions {
   readonly role?: readonly PageRole[];

@@ -1,6 +1,6 @@
-import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import type { ArtifactWord } from '../program/artifact-option.ts';
 import { renderDifference } from '../render/difference.ts';
 import { renderPlan } from '../render/plan.ts';
 import { broughtArtifacts } from './artifacts.ts';

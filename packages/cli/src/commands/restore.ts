@@ -3,10 +3,10 @@ import { type Answer, answered, type TargetStatus } from '@idunn/client';
 import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { pastInstantMs } from '../program/when.ts';
 import { reasonIn } from '../region/members.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
-import { pastInstantMs } from '../when.ts';
 import type { OperationOptions } from './restart.ts';
 import { run } from './submit.ts';
 

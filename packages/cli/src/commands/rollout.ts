@@ -2,7 +2,7 @@ import type { SteerVerb } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
-import { expectOf } from '../preconditions.ts';
+import { expectOf } from '../program/preconditions.ts';
 import { renderRollout } from '../render/rollout.ts';
 import { followTransaction } from './follow.ts';
 import type { OperationOptions } from './restart.ts';

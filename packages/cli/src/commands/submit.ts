@@ -8,7 +8,7 @@ import {
 import { pause } from '@idunn/kernel';
 import { type Context, refuse, withSuggestion } from '../context.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
-import { expectOf } from '../preconditions.ts';
+import { expectOf } from '../program/preconditions.ts';
 import { printable, printJson } from '../render/print.ts';
 import { awaitCertificates } from './certificate.ts';
 import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';

@@ -1,8 +1,8 @@
 import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
-import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import type { ArtifactWord } from '../program/artifact-option.ts';
 import { broughtArtifacts } from './artifacts.ts';
 import type { FollowOptions } from './follow.ts';
 import { offerDaemon } from './offer-daemon.ts';

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readToml } from '@idunn/client';
-import { isTargetName } from '../arguments.ts';
+import { isTargetName } from '../program/arguments.ts';
 import { exists } from './write-once.ts';
 
 const RECIPES = 'deployment/idunn';

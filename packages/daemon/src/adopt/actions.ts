@@ -2,7 +2,7 @@ import type { Requester } from '@idunn/authority';
 import type { AdoptionRequest, AdoptionResults } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { whyBoundElsewhere, whyOnlyHere } from '../machines/refusals.ts';
-import type { AdoptionMeans } from './means.ts';
+import type { AdoptionMeans } from './deps.ts';
 import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
 import { releaseRoute, returnState } from './move-out.ts';
 

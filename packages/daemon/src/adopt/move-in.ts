@@ -7,7 +7,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
 import { backupDirectory, backupSettings } from '../backups/settings.ts';
-import type { AdoptionMeans, RequestOf } from './means.ts';
+import type { AdoptionMeans, RequestOf } from './deps.ts';
 
 /** While nobody serves, the target is planned for the backup, the restore and the deployment. */
 const PLANS = 3;

@@ -4,7 +4,7 @@ import { outermost, returnStores } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
-import type { AdoptionMeans, RequestOf } from './means.ts';
+import type { AdoptionMeans, RequestOf } from './deps.ts';
 
 /** Gives the unit the writes that were made under Idunn. */
 export async function returnState(

@@ -2,7 +2,7 @@ import type { Command, Withdrawal } from '@idunn/authority';
 import { fleetEndRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import { OBSERVER_TARGET } from '../ground.ts';
+import { OBSERVER_TARGET } from '../context.ts';
 import { notAttached, notOnMachine } from '../machines/refusals.ts';
 import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';

@@ -3,7 +3,7 @@ import type { BuildLife, DeepReadonly, LifeAnswer, LifeList } from '@idunn/clien
 import { admitRequest, retireRequest, revokeRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { OBSERVER_TARGET } from '../ground.ts';
+import { OBSERVER_TARGET } from '../context.ts';
 import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
 import { releaseQuery } from './queries.ts';

@@ -2,7 +2,7 @@ import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
 import type { Outcome } from '@idunn/kernel';
 import { openBatches } from '../batches/view.ts';
-import { OBSERVER_TARGET } from '../ground.ts';
+import { OBSERVER_TARGET } from '../context.ts';
 import { isInUse } from '../machines/checks.ts';
 import type { ApiParts } from './parts.ts';
 import { targetStatusOf } from './views.ts';

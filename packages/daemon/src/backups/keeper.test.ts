@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import { BackupKeeper, IDUNN } from './keeper.ts';
 
 test('F13: retention deletes only scheduled backups of this fleet that have the name it gave them', async (t) => {

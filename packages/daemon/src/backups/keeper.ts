@@ -4,8 +4,8 @@ import { askedEntry, type EngineApi, lastServed, onDuty, type Requester } from '
 import { type BackupFile, type BackupListing, fileNameOf, hasSoundDatabases, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import { whyOnlyHere } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';

@@ -4,8 +4,8 @@ import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type RouteContract, refusedFaults } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { CertificateKeeper, incidentText, type KeptName } from './keeper.ts';

@@ -6,8 +6,8 @@ import { type TestContext, test } from 'node:test';
 import type { ExecEnd, RunningExec } from '@idunn/drivers';
 import { type Batch, ok, openRecordStore, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Dossier } from '../verify/dossier.ts';
-import { ExecBook } from './book.ts';
 import { EXEC_KINDS, keyOfExec } from './record.ts';
+import { ExecBook } from './registry.ts';
 import { createExecService, EXEC_LIMIT, type ExecMeans } from './service.ts';
 
 const REQUEST = { target: 'notes', command: ['true'], withLease: false, terminal: null };

@@ -2,9 +2,9 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecRequest } from '@idunn/client';
 import type { ExecCause, ProcessDriver, RunningExec } from '@idunn/drivers';
 import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { OBSERVER_TARGET } from '../ground.ts';
+import { OBSERVER_TARGET } from '../context.ts';
 import type { Dossier } from '../verify/dossier.ts';
-import type { ExecBook } from './book.ts';
+import type { ExecBook } from './registry.ts';
 
 /** Commands at once. Each has a keeper, which is a Node process. */
 export const EXEC_LIMIT = 16;

@@ -1,5 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';
 

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type EngineApi, type EngineEvent, targetOf, watchDirectories } from '@idunn/authority';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import { listRecords, readRecord } from '../records.ts';
 
 /** Files that change together are looked at together. */

@@ -1,6 +1,6 @@
 import type { DeepReadonly, PlannedPolicy } from '@idunn/client';
 import { type AnyPlan, readPolicy, shareOf } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
 /** For the preview of a plan, whose planning has just refused a faulty policy. */

@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { openFleet } from './fleet-source.ts';
 import { Policies } from './policies.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type PolicyPort, watchDirectories } from '@idunn/authority';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { type NamedPolicy, readPolicy } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 /** Files that change together are looked at together. */
 const SETTLE_MS = 200;

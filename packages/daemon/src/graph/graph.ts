@@ -2,7 +2,7 @@ import type { GraphPort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
 import { atOnce, type Declaration, type Fleet, type ReleasePort } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { admittedNodes, isDown } from './admitted.ts';
 
 /** Sources that are fetched at once. */

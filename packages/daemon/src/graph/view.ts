@@ -3,7 +3,7 @@ import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client'
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { bindProvider } from '@idunn/readiness';
 import type { PlannedDependency, ReleasePort } from '@idunn/release';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import { readRecord } from '../records.ts';
 import { admittedNodes, admittedNodesOf, isDown, nodeAt, type PlannedNode } from './admitted.ts';
 import { declarations, resolveWith } from './graph.ts';

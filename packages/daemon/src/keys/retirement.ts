@@ -1,4 +1,4 @@
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import type { RecordReader } from '../records.ts';
 import { readRecord } from '../records.ts';
 import { furtherRecords } from '../replicas.ts';

@@ -2,8 +2,8 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import type { KeyAnswer } from '@idunn/client';
 import { keyAnswer } from '@idunn/drivers';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { whyBoundElsewhere } from '../machines/refusals.ts';
 import { signerInUse } from './retirement.ts';
 

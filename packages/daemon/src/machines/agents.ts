@@ -1,7 +1,7 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { RemotePorts, Welcome } from '@idunn/machine';
 import type { OtherMachine } from '@idunn/release';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import type { RunningHub } from './hub.ts';
 
 /** The daemon's way to the other machines. */

@@ -3,7 +3,7 @@ import type { TargetStatus } from '@idunn/client';
 import { within } from '@idunn/kernel';
 import { type Plan, startKindOf } from '@idunn/release';
 import { shownOf } from '../attendant/attended-view.ts';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import type { Agents } from './agents.ts';
 
 /** A status shows no readings rather than wait for a link that was just cut. */

@@ -2,8 +2,8 @@ import type { FleetPorts, MachinePorts } from '@idunn/authority';
 import { refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import type { ReleasePort } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 
 /** Which ports the engine gets for which machine. */
 export function machinePorts(

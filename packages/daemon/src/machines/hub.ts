@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
 import type { OtherMachine } from '@idunn/release';
-import { type Ground, presenceSocket } from '../ground.ts';
+import { type Ground, presenceSocket } from '../context.ts';
 import { HubListener } from './listener.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, type Refusal, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { type AgentListener, listenForAgents, type MachineWire } from '@idunn/machine';
 import { addressOf, type MachinesSettings } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 const RETRY_MS = 1_000;
 const PEM_LIMIT_BYTES = 256 * 1024;

@@ -9,7 +9,7 @@ import { must } from '@idunn/authority/testing';
 import { freshSeed, type Outcome, randomIds, signingKeyFromSeed, systemClock, systemTimers } from '@idunn/kernel';
 import { dialHub, joinHub } from '@idunn/machine';
 import { pino } from 'pino';
-import { openGround } from '../ground.ts';
+import { openGround } from '../context.ts';
 import { Agents } from './agents.ts';
 import { machineParts } from './parts.ts';
 import { MachineRecords } from './records.ts';

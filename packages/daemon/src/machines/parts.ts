@@ -3,7 +3,7 @@ import type { MachineAnswer, RefusalAnswer, TargetMachine } from '@idunn/client'
 import { type Code, ok, refusal, refused } from '@idunn/kernel';
 import { machineName } from '@idunn/release';
 import type { MachineParts } from '../api/machine-routes.ts';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { listRecords } from '../records.ts';
 import type { Agents } from './agents.ts';
 import type { MachineRecord } from './record.ts';

@@ -1,6 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 export function notAttached(machine: string): Refusal {
   const remedy = `Look at ${machine}’s network and agent. If idunn machine list shows it as removed, add it again.`;

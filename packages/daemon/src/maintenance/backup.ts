@@ -8,10 +8,10 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Fleet, StateStore } from '@idunn/release';
+import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { RECORDS } from '../ground.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from './content.ts';
-import { copyStores, namesIn, type Site, scratchIn } from './site.ts';
+import { copyStores, namesIn, type Site, scratchIn } from './context.ts';
 import { answerOf, archiverSite, unpackFleet } from './unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */

@@ -1,7 +1,7 @@
 // What a backup of a fleet holds. Everything is taken unless a rule here leaves it out, so nothing new is forgotten.
 import { WHOLE_FLEET } from '@idunn/authority';
 import { type Fleet, fleetOn, type StateContract } from '@idunn/release';
-import { RECORDS } from '../ground.ts';
+import { RECORDS } from '../context.ts';
 import { MACHINE } from '../machine.ts';
 
 /** The fleet's directory and its state directory are the stores of an ordinary backup, under an id of no target. */

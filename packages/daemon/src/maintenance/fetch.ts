@@ -8,7 +8,7 @@ import { ownFolders } from '../offsite/folders.ts';
 import { backupsFor } from '../offsite/layout.ts';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import { bucketSettings } from '../region/site.ts';
-import type { Site } from './site.ts';
+import type { Site } from './context.ts';
 
 /** Decrypts one backup of the fleet's bucket. The secret key stays in this program, and never reaches the daemon. */
 export async function fetchBackup(

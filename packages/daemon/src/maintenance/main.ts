@@ -5,9 +5,9 @@ import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
 import { backUpFleet } from './backup.ts';
+import type { Site } from './context.ts';
 import { checkFleet, recordedSince, regainRecords, returnRecords, saveRecords } from './records.ts';
 import { restoreFleet } from './restore.ts';
-import type { Site } from './site.ts';
 import { verifyFleetBackup } from './unpack.ts';
 
 type Kind = keyof MaintenanceOrders;

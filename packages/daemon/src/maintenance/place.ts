@@ -3,9 +3,9 @@ import { chmod, cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { RECORDS, ROUTED_SITES } from '../ground.ts';
+import { RECORDS, ROUTED_SITES } from '../context.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
-import { namesIn } from './site.ts';
+import { namesIn } from './context.ts';
 
 /** Lies in the state directory while a restore is under way. */
 const RESTORING = '.restoring';

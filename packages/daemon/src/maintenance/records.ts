@@ -12,11 +12,11 @@ import {
   saveCopy,
   undoReturn,
 } from '@idunn/kernel';
+import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { OBSERVER_TARGET, RECORDS } from '../ground.ts';
 import { MachineRecords } from '../machines/records.ts';
 import { listRecords } from '../records.ts';
-import { copyStores, type Site, scratchIn, withCopy } from './site.ts';
+import { copyStores, type Site, scratchIn, withCopy } from './context.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {

@@ -7,8 +7,8 @@ import { CLAIM_FILE } from '@idunn/drivers';
 import { parseCredentials } from '@idunn/drivers/s3';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { RECORDS } from '../context.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
-import { RECORDS } from '../ground.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { chooseSource } from '../offsite/layout.ts';
@@ -16,8 +16,8 @@ import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import { listRecords } from '../records.ts';
 import { metadataOf } from '../region/site.ts';
 import { builtLast } from '../verify/dossier.ts';
+import type { Site } from './context.ts';
 import { restoreFleet } from './restore.ts';
-import type { Site } from './site.ts';
 
 /** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
 const workOf = ({ directory }: Site): string => join(directory, '.offsite-restore');

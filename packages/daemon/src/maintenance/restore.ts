@@ -17,15 +17,15 @@ import {
 } from '@idunn/kernel';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
+import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../ground.ts';
 import { MACHINE } from '../machine.ts';
 import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier, servedLast } from '../verify/dossier.ts';
 import { pathsIn } from './content.ts';
+import { type Site, scratchIn, withCopy } from './context.ts';
 import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
-import { type Site, scratchIn, withCopy } from './site.ts';
 import { unpackFleet } from './unpack.ts';
 
 interface RestoreOrder {

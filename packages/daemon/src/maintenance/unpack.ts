@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { FleetBackup } from '@idunn/client';
 import { type BackupManifest, type CopySite, runArchiver } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { RECORDS } from '../ground.ts';
+import { RECORDS } from '../context.ts';
 import { FLEET_STATE } from './content.ts';
-import { type Site, scratchIn, withCopy } from './site.ts';
+import { type Site, scratchIn, withCopy } from './context.ts';
 
 export const archiverSite = ({ timers, signal = new AbortController().signal }: Site): CopySite => ({
   activation: 'maintenance',

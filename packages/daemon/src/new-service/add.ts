@@ -6,7 +6,7 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/client/init';
 import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import type { Drafted } from './draft.ts';
 
 const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };

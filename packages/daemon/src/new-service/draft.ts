@@ -8,8 +8,8 @@ import { freePort, isFreePort, quoted, RECIPE, readEngine, readMachine, readSour
 import type { CommitView } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import type { Examination, Examined } from './examine.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');

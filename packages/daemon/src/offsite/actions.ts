@@ -4,7 +4,7 @@ import type { Offsite, OffsiteInitRequest } from '@idunn/client';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/drivers/s3';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { changeFleetFile } from '../region/fleet-file.ts';
 import { withSection } from '../region/section.ts';
 import { bucketSettings, metadataOf } from '../region/site.ts';

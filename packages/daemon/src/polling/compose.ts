@@ -2,8 +2,8 @@ import { ok } from '@idunn/kernel';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { ApiParts } from '../api/parts.ts';
 import { whyNotAlone } from '../batches/routes.ts';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import { type PollMeans, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
 

@@ -8,10 +8,10 @@ import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
 import { backupDirectory, backupSettings } from '../backups/settings.ts';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { servedLast } from '../verify/dossier.ts';
+import { required } from './packages/context.ts';
 import { openManifest, PACKAGE_KEYS } from './packages/manifest.ts';
-import { required } from './packages/site.ts';
 
 export interface MomentMeans {
   readonly ground: Ground;

@@ -14,7 +14,7 @@ import {
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { codeOf, readCode } from './code.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import {

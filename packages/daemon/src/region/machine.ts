@@ -3,7 +3,7 @@ import { createStops, WHOLE_FLEET } from '@idunn/authority';
 import { awsEc2End, programEnd, programScale } from '@idunn/drivers/machine-end';
 import type { Applicant, Claim, RegionOptions, ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { RegionMeans } from './membership.ts';
 import { lacking } from './packages.ts';

@@ -5,8 +5,8 @@ import type { S3Bucket } from '@idunn/drivers/s3';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import type { PackageService } from './packages.ts';
 import type { RegionTraffic } from './traffic.ts';
 

@@ -5,6 +5,7 @@ import type { Needs, Trouble } from '@idunn/region';
 import { createLanes, rebased } from '@idunn/release';
 import type { RegionKey } from './key.ts';
 import { readCarried } from './packages/carried.ts';
+import { claimOf, isHome, orNotKept, type PackagesOptions } from './packages/context.ts';
 import { fetchManifest, keptManifest } from './packages/fetch.ts';
 import { installPackage } from './packages/install.ts';
 import { readInventory } from './packages/inventory.ts';
@@ -13,7 +14,6 @@ import { architectureNeed } from './packages/manifest.ts';
 import { packagedIn } from './packages/packaged.ts';
 import { changeKey, KEY_CHANGE, type Rekeyed } from './packages/rekey.ts';
 import { importSecrets, receiveSecrets } from './packages/secrets.ts';
-import { claimOf, isHome, orNotKept, type PackagesOptions } from './packages/site.ts';
 import { storePackage } from './packages/store.ts';
 import type { LocalPackage, RegionPackages } from './packages-port.ts';
 

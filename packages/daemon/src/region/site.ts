@@ -4,7 +4,7 @@ import type { BucketSettings } from '@idunn/drivers/s3';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Applicant } from '@idunn/region';
 import type { BucketAccess, RegionSettings } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 /** How long copiers that are ended for good may take to store what is left. */
 export const LAST_COPY_MS = 20_000;

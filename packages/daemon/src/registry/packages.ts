@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { localPackages, type PackageSource } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 /** The driver is loaded when a registry is first asked. Its settings and logins are read anew for each transfer. */
 export function packagesOn({ machine: { account, clock, timers }, fleet, directories }: Ground): PackageSource {

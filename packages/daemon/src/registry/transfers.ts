@@ -15,9 +15,9 @@ import {
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import type { Ground } from '../ground.ts';
 import { whyOnlyHere } from '../machines/refusals.ts';
 import { builtLast } from '../verify/dossier.ts';
 

@@ -10,7 +10,7 @@ import { createSqliteLease } from '@idunn/drivers';
 import { digestJson, ok, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { pino } from 'pino';
-import { openGround } from '../ground.ts';
+import { openGround } from '../context.ts';
 import { packagesOn } from '../registry/packages.ts';
 import { createRemoval } from './port.ts';
 

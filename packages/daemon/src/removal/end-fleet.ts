@@ -1,7 +1,7 @@
 import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import { type Ground, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { listRecords, readRecord } from '../records.ts';
 
 /** How long the observer may take to stop. */

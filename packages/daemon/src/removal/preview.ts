@@ -4,8 +4,8 @@ import type { Removal } from '@idunn/client';
 import { stateEntries } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupSettings } from '../backups/settings.ts';
+import { type Ground, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { type Ground, RECORDS } from '../ground.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { diskOf, realPathsHere, whyNotDeletable } from './state.ts';
 

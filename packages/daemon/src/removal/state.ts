@@ -2,8 +2,8 @@ import { realpath } from 'node:fs/promises';
 import { deleteState } from '@idunn/drivers';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { fleetOn, type StateContract } from '@idunn/release';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import type { RecordedState } from './records.ts';
 
 export interface StateDrivers extends Pick<Drivers, 'lease'> {

@@ -1,6 +1,6 @@
 import type { RoutePort } from '@idunn/authority';
 import { createRouteDispatch, makeProxyDirectory, type ProxyOptions, usedProxies } from '@idunn/drivers';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { type FleetRoutes, withFirewall } from './firewall.ts';
 import { PROXIES } from './proxies.ts';
 

@@ -4,7 +4,7 @@ import type { DoctorCheck } from '@idunn/client';
 import type { RouteDispatch } from '@idunn/drivers';
 import type { FirewallKeeper, MembershipPort } from '@idunn/drivers/firewall';
 import { addressName } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 export interface FleetRoutes extends RouteDispatch {
   /** For each allowed endpoint, whether the other tables let a connection through. */

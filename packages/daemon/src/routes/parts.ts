@@ -1,8 +1,8 @@
 import { readAccessLog } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { RouteParts } from '../api/parts.ts';
+import type { Ground } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
 import { redactThere } from '../machines/redact.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';

@@ -1,7 +1,7 @@
 import type { RoutePort } from '@idunn/authority';
 import type { DriverTrial, ProxyDriver, ProxyName, ProxyOptions } from '@idunn/drivers';
 import { haproxyOf, NGINX_DEFAULTS, type NginxSettings, type RouteContract } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 
 /** Each imports its driver when it is called, so a fleet without that proxy loads none of it. */
 export interface ProxyEntry {

@@ -6,7 +6,7 @@ import type { RouteMaintenance } from '@idunn/client';
 import type { RouteFiles, RouterDriver, RouteSettings } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, refused, StoreFault } from '@idunn/kernel';
 import { compileRoute, createLanes, errorPagesIn, type RouteContract, releaseDirectory } from '@idunn/release';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { EngineApi } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { ownInstallation } from '@idunn/kernel/helper';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { readToken } from '../notify/secret-file.ts';
 import { metricsServer } from './listener.ts';
 import { type MetricSources, type Metrics, metricsOf } from './metrics.ts';

@@ -28,11 +28,11 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { pino } from 'pino';
+import { type Ground, openGround } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { type Ground, openGround } from '../ground.ts';
 import { createRegionKey, writeRegionKey } from '../region/key.ts';
+import type { PackagesOptions } from '../region/packages/context.ts';
 import { packagedIn } from '../region/packages/packaged.ts';
-import type { PackagesOptions } from '../region/packages/site.ts';
 import { createPackages, type PackageService } from '../region/packages.ts';
 
 const RECIPE = `schema = "idunn.recipe/v1"

@@ -14,7 +14,7 @@ import {
   withVariable,
 } from '@idunn/release';
 import type { ApiParts, VariableParts } from '../api/parts.ts';
-import type { Ground } from '../ground.ts';
+import type { Ground } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 

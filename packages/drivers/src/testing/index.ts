@@ -1,11 +1,9 @@
-export { CopyingMachine, given, markOf, until } from '../copies/testing/machine.ts';
-export { DatabaseCopier } from '../database-copies/driver.ts';
-export { bench as gitBench, STAGE as GIT_STAGE } from '../git/testing/bench.ts';
-export { NO_SSHD, smartServer, sshServer } from '../git/testing/git-servers.ts';
-export { certificates as LOCALHOST_CERTIFICATE } from '../git/testing/https-origin.ts';
-export { TestRepository } from '../git/testing/repository.ts';
-export { lostBecause, stands } from '../helper/testing/stands.ts';
-export { bootId, linked, ObserverFixture, until as untilObserved } from '../observer-link/testing/observer-process.ts';
+export { bench as gitBench, STAGE as GIT_STAGE } from '../build/git/testing/bench.ts';
+export { NO_SSHD, smartServer, sshServer } from '../build/git/testing/git-servers.ts';
+export { certificates as LOCALHOST_CERTIFICATE } from '../build/git/testing/https-origin.ts';
+export { TestRepository } from '../build/git/testing/repository.ts';
+export { CopyingMachine, given, markOf, until } from '../replication/copies/testing/machine.ts';
+export { DatabaseCopier } from '../replication/database-copies/driver.ts';
 export {
   LITESTREAM,
   MINIO,
@@ -14,8 +12,15 @@ export {
   NO_LITESTREAM,
   NO_MINIO,
   startMinio,
-} from '../s3/testing/minio.ts';
-export { type HeldRequest, ignoring, s3Error, startProxy } from '../s3/testing/proxy.ts';
-export { supervisorContract } from '../supervisor/testing/contract.ts';
-export { managerContract } from '../supervisor/testing/manager-contract.ts';
+} from '../replication/s3/testing/minio.ts';
+export { type HeldRequest, ignoring, s3Error, startProxy } from '../replication/s3/testing/proxy.ts';
+export {
+  bootId,
+  linked,
+  ObserverFixture,
+  until as untilObserved,
+} from '../runtime/observer-link/testing/observer-process.ts';
+export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
+export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
+export { lostBecause, stands } from '../system/helper/testing/stands.ts';
 export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';

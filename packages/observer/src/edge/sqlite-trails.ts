@@ -1,7 +1,7 @@
 import { closeSync, openSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import type { Trails } from '../book/trails.ts';
+import type { Trails } from '../ledger/trails.ts';
 
 const PREFIX = 'trails-';
 

@@ -19,8 +19,8 @@ import {
   readyReceiptSchema,
 } from '@idunn/readiness';
 import { audience, authorityKey, observerKey, type SampleWorkload, verifierOf } from '@idunn/readiness/testing';
-import { type Book, openBook } from '../book/book.ts';
-import type { Trails } from '../book/trails.ts';
+import { type Book, openBook } from '../ledger/ledger.ts';
+import type { Trails } from '../ledger/trails.ts';
 import { createObserver, type IncomingPresence, type Observer } from '../observer.ts';
 import { createVoice } from '../voice/voice.ts';
 

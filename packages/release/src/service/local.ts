@@ -7,7 +7,7 @@ import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
 import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
-import { type AuthorizationBook, unauthorized } from '../authorization/book.ts';
+import { type AuthorizationBook, unauthorized } from '../authorization/store.ts';
 import { createStepCache } from '../cache/step-cache.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';

@@ -1,5 +1,5 @@
 import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
-import type { AuthorizationBook } from '../authorization/book.ts';
+import type { AuthorizationBook } from '../authorization/store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Authorized } from '../authorization/book.ts';
+import type { Authorized } from '../authorization/store.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
 import { PUSHED_ORIGIN } from './origin.ts';

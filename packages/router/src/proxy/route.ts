@@ -28,7 +28,7 @@ import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RoutedClient } from './routed-client.ts';
 import type { ServingRoute } from './serving-route.ts';
-import type { SettingsBook } from './settings-book.ts';
+import type { SettingsBook } from './settings-cache.ts';
 import { RouteShare } from './share.ts';
 import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';

@@ -28,7 +28,7 @@ test('a plain setting that was imported as a secret stays readable, and a passwo
 });
 
 test('the daemon takes out the same texts: this package can share no code with it', () => {
-  const [ours, theirs] = ['.', '../../../drivers/src/activations'].map((folder) =>
+  const [ours, theirs] = ['.', '../../../drivers/src/runtime/activations'].map((folder) =>
     readFileSync(new URL(`${folder}/secret-texts.ts`, import.meta.url), 'utf8'),
   );
   assert.equal(theirs, ours);

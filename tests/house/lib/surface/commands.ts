@@ -6,7 +6,10 @@ export type { Command };
 
 /** The parser of `idunn`. It has no environment, so no command can act. */
 export async function commandLine(): Promise<Command> {
-  const program = await imported<(environment: null, finish: () => void) => Command>('cli/src/program.ts', 'program');
+  const program = await imported<(environment: null, finish: () => void) => Command>(
+    'cli/src/program/program.ts',
+    'program',
+  );
   return program(null, () => {});
 }
 
@@ -15,8 +18,8 @@ export async function commandEntries(): Promise<Entries> {
   type AddOption = (idunn: Command, environment: object) => void;
   const idunn = await commandLine();
   // `run.ts` adds these two to the parser.
-  (await imported<AddOption>('cli/src/program-remote.ts', 'hostOption'))(idunn, { argv: [] });
-  (await imported<AddOption>('cli/src/program-tenant.ts', 'socketOption'))(idunn, {});
+  (await imported<AddOption>('cli/src/program/remote.ts', 'hostOption'))(idunn, { argv: [] });
+  (await imported<AddOption>('cli/src/program/tenant.ts', 'socketOption'))(idunn, {});
   return Object.fromEntries(entriesOf(idunn, ''));
 }
 

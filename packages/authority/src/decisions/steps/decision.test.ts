@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyPersist } from '../../engine/apply.ts';
+import { applyPersist } from '../../engine/actor/apply.ts';
 import { INCUMBENT, laterBy, NEW, NOW, TARGET, transaction } from '../../testing/samples.ts';
 import { conclude, enter, type Persist, persist, resultAbout } from './decision.ts';
 

@@ -5,12 +5,12 @@ import { retainedBy, servedBy } from '../../decisions/life/uses.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { WHOLE_FLEET } from '../../stops/record.ts';
-import { INTAKE_ATTEMPTS } from '../intake.ts';
+import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
+import { guardsOf, whyChanged } from '../intake/preconditions.ts';
 import type { Versioned } from '../journal.ts';
-import { guardsOf, whyChanged } from '../preconditions.ts';
-import type { ReleaseCommand, ReleasesApi, ReleaseView } from '../releases-api.ts';
-import { ReleaseBook } from './release-book.ts';
+import { ReleaseBook } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
+import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts';
 import { type LifeContext, replace } from './replace.ts';
 import { TakeOffs } from './take-offs.ts';
 

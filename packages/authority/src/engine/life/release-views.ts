@@ -5,11 +5,11 @@ import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { requesterIn } from '../../records/requester.ts';
-import type { TargetActor } from '../actor.ts';
+import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 import type { Versioned } from '../journal.ts';
-import type { ReleaseUse, ReleaseView } from '../releases-api.ts';
 import { isoAt } from '../show.ts';
+import type { ReleaseUse, ReleaseView } from './releases-api.ts';
 
 /** The use of a build by one replica of a target. */
 export interface Holding extends Pick<ReleaseUse, 'role' | 'plan'> {

@@ -7,10 +7,10 @@ import { type Requester, requesterIn } from '../../records/requester.ts';
 import { isInStages } from '../../records/transaction.ts';
 import type { EngineApi } from '../api.ts';
 import type { EngineCore } from '../core.ts';
-import type { ReleaseView } from '../releases-api.ts';
-import type { RolloutsApi } from '../rollouts-api.ts';
-import type { ReleaseBook } from './release-book.ts';
+import type { RolloutsApi } from '../rollout/rollouts-api.ts';
+import type { ReleaseBook } from './release-registry.ts';
 import type { Actors } from './release-views.ts';
+import type { ReleaseView } from './releases-api.ts';
 
 export interface LifeContext {
   readonly core: EngineCore;

@@ -8,7 +8,7 @@ import { askedEntry, type Requester, requesterIn } from '../../records/requester
 import { flipsOf, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
-import type { LifeCore, ReleaseBook } from './release-book.ts';
+import type { LifeCore, ReleaseBook } from './release-registry.ts';
 
 /** The actor of a target. */
 interface Host {

@@ -4,8 +4,8 @@ import { silenceOf } from '../../decisions/machine/silence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { MachineSilent } from '../../ports/machine-link.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
-import { companionsView } from '../companions.ts';
 import { type EngineCore, readOn } from '../core.ts';
+import { companionsView } from '../effects/companions.ts';
 
 /** What a target's view shows of its machine. Of a silent one that is only the silence (I10). */
 export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan: Plan | null, state: Plan['state']) {

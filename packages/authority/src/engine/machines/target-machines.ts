@@ -7,7 +7,7 @@ import type { FleetPorts, MachinePorts } from '../../ports/engine-ports.ts';
 import type { MachineLink } from '../../ports/machine-link.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { Causes } from '../incident-book.ts';
+import type { Causes } from '../incidents/incident-tracker.ts';
 import { MachineHearing, SILENT_INCIDENT_MS } from './hearing.ts';
 
 /** The actor of a target. */

@@ -1,4 +1,4 @@
-import type { TargetActor } from '../actor.ts';
+import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
 /**

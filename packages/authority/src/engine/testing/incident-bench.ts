@@ -10,7 +10,7 @@ import { FakeTime } from '@idunn/kernel/testing';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
 import { incidentSchema } from '../../records/incident.ts';
 import type { EngineEvent, IncidentEvent } from '../api.ts';
-import { IncidentBook } from '../incident-book.ts';
+import { IncidentBook } from '../incidents/incident-tracker.ts';
 import { Journal } from '../journal.ts';
 
 /** No step of a daemon that died is taken any more, and none of its questions is answered. */

@@ -3,7 +3,7 @@ import { pause, refusal } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../../context.ts';
 import type { Environment } from '../../edge/environment.ts';
 import { EXIT } from '../../exit.ts';
-import { expectOf, type PreconditionOptions } from '../../preconditions.ts';
+import { expectOf, type PreconditionOptions } from '../../program/preconditions.ts';
 import { renderChange, renderLife, renderLives, unseenLines } from '../../render/life.ts';
 import { printJson, printLines } from '../../render/print.ts';
 

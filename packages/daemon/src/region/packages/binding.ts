@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BindingDocument, parseBinding, rebasedText } from '@idunn/release';
+import type { Ground } from '../../context.ts';
 import { admitBindings } from '../../fleet/admit-bindings.ts';
-import type { Ground } from '../../ground.ts';
 import { admittedDossier } from '../../verify/dossier.ts';
 import { keepText, readText } from './files.ts';
 import { changeInventory, readInventory, withBinding } from './inventory.ts';

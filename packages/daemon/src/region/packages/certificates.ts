@@ -1,9 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { type Plan, rebased } from '@idunn/release';
 import { ANY_FLEET, type Bundle, type Carried, sourceId } from './carried.ts';
+import type { PackagesOptions } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { isNewer } from './packaged.ts';
-import type { PackagesOptions } from './site.ts';
 
 type Pair = Bundle['pairs'][number];
 

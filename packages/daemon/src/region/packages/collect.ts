@@ -4,10 +4,10 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { listRecords, readRecord } from '../../records.ts';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
+import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
 import { filesOf, hexOf, namesIn, readText } from './files.ts';
 import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from './inventory.ts';
 import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
-import { claimOf, isHome, type PackagesOptions, required } from './site.ts';
 
 /**
  * Lets the packages go that are not the last used, and whose release no rollback could ask for. A release that has run

@@ -2,8 +2,8 @@ import { boundSecrets, type Plan, type SecretGrant, withCommandSecrets } from '@
 import { admittedDossier } from '../../verify/dossier.ts';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
+import type { PackagesOptions } from './context.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
-import type { PackagesOptions } from './site.ts';
 
 type Content = Omit<Bundle, 'stamp' | 'by'>;
 

@@ -4,11 +4,11 @@ import { readRecord } from '../../records.ts';
 import type { LocalPackage } from '../packages-port.ts';
 import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
+import { isHome, type PackagesOptions, required } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { makeStateRoot } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst } from './inventory.ts';
 import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
-import { isHome, type PackagesOptions, required } from './site.ts';
 
 /** Makes a package runnable on this machine. Every step can be repeated, and the inventory says `isWhole` last. */
 export async function installPackage(

@@ -4,12 +4,12 @@ import { isEdited, placeBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { cleanBucket, collectPackages, forgetService } from './collect.ts';
+import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
 import { KeyWatch } from './key-watch.ts';
 import { KEY_CHANGE } from './rekey.ts';
 import { isPublished, publishSecrets, receiveSecrets } from './secrets.ts';
-import { claimOf, isHome, type PackagesOptions } from './site.ts';
 
 /** A home looks at the secrets of its services at every fifth tick. */
 const TICK_MS = 1_000;

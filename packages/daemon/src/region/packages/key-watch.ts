@@ -1,6 +1,6 @@
 import { type RegionKey, readRegionKey } from '../key.ts';
+import type { PackagesOptions } from './context.ts';
 import { takeNewKey } from './rekey.ts';
-import type { PackagesOptions } from './site.ts';
 
 /** A member whose clock is behind does not keep its router apart from the others for longer. */
 const LONGEST_WAIT_MS = 40_000;

@@ -1,6 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import { boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
-import type { Ground } from '../../ground.ts';
+import type { Ground } from '../../context.ts';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';

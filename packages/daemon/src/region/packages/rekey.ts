@@ -11,8 +11,8 @@ import {
 import { z } from 'zod';
 import { createRegionKey, type RegionKey, readRegionKeys, writeRegionKey } from '../key.ts';
 import { SECRETS_PREFIX } from './carried.ts';
+import { type PackagesOptions, required, unreachable } from './context.ts';
 import { openBox, sealBox } from './sealed-box.ts';
-import { type PackagesOptions, required, unreachable } from './site.ts';
 
 /** No service has such a name. It lies among the secrets, so that one listing shows every change. */
 export const KEY_CHANGE = `${SECRETS_PREFIX}_key`;

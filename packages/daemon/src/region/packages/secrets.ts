@@ -4,10 +4,10 @@ import { admittedOf } from '../../verify/dossier.ts';
 import { readRegionKey, readRegionKeys } from '../key.ts';
 import { type Carried, keepCarried, openBundle, readCarried, SECRETS_PREFIX, sealBundle } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
+import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
 import { gatherBundle } from './gather.ts';
 import type { HeldPackage } from './inventory.ts';
 import { takeNewKey } from './rekey.ts';
-import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './site.ts';
 
 /** The bucket's bundle of a service, as far as this machine can open it. `null`: there is none. */
 type Found = (Pick<Carried, 'sealed' | 'version'> & { readonly bundle: Carried['bundle'] | null }) | null;

@@ -1,11 +1,11 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
 import { readServicePlan } from '../../records.ts';
+import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
 import { publishSecrets } from './secrets.ts';
-import { claimOf, type PackagesOptions, unreachable } from './site.ts';
 
 /** The inventory names a package only when build, manifest and secrets are in the bucket. */
 export async function storePackage(

@@ -1,0 +1,366 @@
+import { catalogue, moment, ok, StoreFault } from '@idunn/kernel';
+import { awaitMachine } from '../../decisions/machine/silence.ts';
+import type { Concern } from '../../decisions/restart/restart-steps.ts';
+import { type Act, type Persist, type Wait, wait } from '../../decisions/steps/decision.ts';
+import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
+import { hiddenBy, type IncidentCode } from '../../model/incident-code.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { MachineSilent } from '../../ports/machine-link.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { EngineCore } from '../core.ts';
+import { gather } from '../evidence/gather.ts';
+import { launchIn } from '../evidence/read-evidence.ts';
+import { changesTheWorld, moveInReadings, wantsMore } from '../evidence/readings.ts';
+import { causesOf } from '../incidents/causes.ts';
+import type { Causes } from '../incidents/incident-tracker.ts';
+import type { Versioned } from '../journal.ts';
+import { applyPersist, mutationsOf } from './apply.ts';
+import { Teller } from './event-publisher.ts';
+import { FirstWrites } from './first-writes.ts';
+import { RestartController } from './restart-controller.ts';
+import { standingOf } from './standing.ts';
+import { TransactionRun } from './transaction-run.ts';
+
+/** Steps that one wake may take before the actor yields to others; nothing legitimate needs as many. */
+const STEPS_PER_WAKE = 256;
+/** Wait after the store could not be read or written. */
+const STORE_PAUSE_MS = 500;
+
+/**
+ * Runs the transactions of one target: one at the head of its queue and those whose displaced processes still leave.
+ * Serial per target, woken by events; an effect never holds up another target.
+ */
+export class TargetActor {
+  readonly target: string;
+  readonly #core: EngineCore;
+  record: Versioned<TargetRecord> | null = null;
+  readonly runs = new Map<string, TransactionRun>();
+  readonly restarts: RestartController;
+  readonly #teller: Teller;
+  readonly #firstWrites = new FirstWrites();
+  /** What is amiss beside what transactions and continuity say. */
+  readonly #faults = new Map<IncidentCode, string>();
+  #concerns: readonly Concern[] = [];
+  #stale = true;
+  #awake = false;
+  #turning: Promise<void> | null = null;
+
+  constructor(core: EngineCore, target: string) {
+    this.#core = core;
+    this.target = target;
+    this.restarts = new RestartController(core, this);
+    this.#teller = new Teller(core, target);
+  }
+
+  /** The transaction at the head of the queue. */
+  get head(): TransactionRecord | null {
+    const id = this.record?.value.queue[0];
+    return id === undefined ? null : (this.runs.get(id)?.tx ?? null);
+  }
+
+  /** The admitted replica, while it may be taken to serve. */
+  get standing(): TargetRecord['admitted'] {
+    return this.record === null || this.restarts.isGone ? null : standingOf(this.#core, this.record.value);
+  }
+
+  /** A deployment is about to change the graph. */
+  get atDoor(): boolean {
+    return isAtDoor(this.head);
+  }
+
+  /** A restart has begun: its run is there at once, from the records as they were written. */
+  began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void {
+    this.record = record;
+    this.runs.set(transaction.value.id, new TransactionRun(transaction.value, transaction.generation));
+    this.#teller.began(transaction.value);
+    this.#again();
+  }
+
+  /** Something happened that this target may have to act on. */
+  wake(): void {
+    this.#awake = true;
+    if (this.#turning !== null || this.#core.stopped) return;
+    this.#turning = this.#loop().finally(() => {
+      this.#turning = null;
+      if (this.#awake) this.wake();
+    });
+  }
+
+  /** The queue was changed by a command. */
+  invalidate(): void {
+    this.#stale = true;
+    this.wake();
+  }
+
+  dropReadings(): void {
+    for (const run of this.runs.values()) run.dropReadings();
+    this.restarts.dropReadings();
+    this.wake();
+  }
+
+  /** A lease connection has closed. */
+  closed(activation: string): void {
+    for (const run of this.runs.values()) run.effects.forgetChannel(activation);
+    this.dropReadings();
+  }
+
+  /** A link is back. */
+  linked(): void {
+    for (const run of this.runs.values()) run.effects.forgetRefusals();
+    this.restarts.effects.forgetRefusals();
+    this.dropReadings();
+  }
+
+  /** Its machine is back, and answers and events may have been lost. */
+  forgetMachine(): void {
+    for (const { effects } of [...this.runs.values(), this.restarts]) effects.forgetAll();
+    this.restarts.forgetLease();
+    this.dropReadings();
+  }
+
+  /** The first write under an epoch, as the program signed it. */
+  wrote(activation: string, first: { readonly epoch: number; readonly atMs: number }): void {
+    this.#firstWrites.take(activation, first);
+  }
+
+  /** Resolves when the step at hand has ended. */
+  async settled(): Promise<void> {
+    await this.#turning;
+  }
+
+  /** The proxy reports that a displaced incarnation has no open request, so its drain ends at once. */
+  drained(incarnation: string): void {
+    for (const run of this.runs.values()) {
+      const key = `open-requests ${incarnation}`;
+      const known = run.effects.answers[key];
+      if (known !== undefined) run.effects.remember(key, { ...known, outcome: ok(0) });
+    }
+    this.wake();
+  }
+
+  /** Death is to arrive as an event for every process that a transaction launched before this engine began. */
+  watchLaunches(): void {
+    const { workload } = machineFor(this.#core.ports, this.target);
+    for (const { tx } of this.runs.values()) {
+      const launch = launchIn(tx);
+      if (launch?.step === 'observed' || launch?.step === 'current') workload.watch(launch.handle);
+    }
+  }
+
+  abortAll(): void {
+    for (const run of this.runs.values()) run.abort();
+    this.restarts.stop();
+  }
+
+  /** What a person should look at, from what is known now. */
+  causes(): Causes {
+    return causesOf(this.#faults, this.#concerns, this.runs.values(), this.record?.value);
+  }
+
+  concerned(concerns: readonly Concern[]): void {
+    this.#concerns = concerns;
+  }
+
+  #report(): void {
+    const silence = this.#core.machines?.troubles(this) ?? null;
+    const causes = silence === null ? this.causes() : new Map([...this.causes(), ...silence.causes]);
+    this.#core.incidents.report(this.target, causes, 'work', silence?.unsure ?? hiddenBy(causes.keys()));
+  }
+
+  async #loop(): Promise<void> {
+    for (let steps = 0; this.#awake && steps < STEPS_PER_WAKE && !this.#core.stopped; steps += 1) {
+      this.#awake = false;
+      try {
+        if (this.#stale) await this.load();
+        if (!this.#stale && isAtDoor(this.head)) await this.restarts.turn();
+        for (const run of this.#inOrder()) await this.#turn(run);
+        if (!this.#stale) await this.restarts.turn();
+        const takingOff = this.#stale ? null : this.#core.releases?.takeOffs.turn(this);
+        if (takingOff) await takingOff;
+        this.#core.turned?.(this.target);
+        this.#faults.clear();
+        this.#report();
+      } catch (fault) {
+        if (!(fault instanceof MachineSilent)) return this.#pause(fault);
+        this.#core.fault(fault, this.target);
+      }
+    }
+  }
+
+  /** A failing store opens an incident, and the actor does nothing until the store works again. */
+  #pause(fault: unknown): void {
+    if (this.#core.stopped) return;
+    this.#core.fault(fault, this.target);
+    const told = fault instanceof Error ? fault.message : String(fault);
+    this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', told);
+    if (fault instanceof StoreFault && fault.code === 'store-full') {
+      // Otherwise a command would go on showing what it waited for before.
+      const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
+      for (const run of this.runs.values()) this.#teller.waits(run, forRoom, moment(this.#core.ports.clock));
+    }
+    this.#report();
+    this.#stale = true;
+    this.#awake = false;
+    this.#core.ports.timers.after(STORE_PAUSE_MS, () => this.wake());
+  }
+
+  /**
+   * The records as they are now, or as they were just read with all others; runs keep their memory, records that
+   * changed are taken anew.
+   */
+  async load(known?: Versioned<TargetRecord>): Promise<void> {
+    this.#stale = false;
+    this.record = known ?? (await this.#core.journal.read('target', this.target));
+    const target = this.record?.value;
+    const wanted = target === undefined ? [] : atWork(target);
+    for (const [id, run] of this.runs) if (!wanted.includes(id)) await this.#missed(run);
+    for (const id of wanted) {
+      const held = await this.#core.journal.read('transaction', id);
+      if (held === null) throw new Error(`the transaction ${id} of ${this.target} is not recorded`);
+      const run = this.runs.get(id);
+      if (run === undefined) this.runs.set(id, new TransactionRun(held.value, held.generation));
+      else if (run.generation !== held.generation) {
+        this.#teller.missed(run, held.value);
+        run.tx = held.value;
+        run.generation = held.generation;
+        run.dropReadings();
+      }
+    }
+  }
+
+  /** A transaction that has left, which a lost answer of the store told nobody. */
+  async #missed(run: TransactionRun): Promise<void> {
+    const held = await this.#core.journal.read('transaction', run.tx.id);
+    if (held !== null) this.#teller.missed(run, held.value);
+    this.#drop(run.tx.id);
+    this.#core.concluded(this.target);
+  }
+
+  #drop(id: string): void {
+    this.runs.get(id)?.abort();
+    this.runs.delete(id);
+  }
+
+  #inOrder(): readonly TransactionRun[] {
+    const target = this.record?.value;
+    if (target === undefined) return [];
+    return atWork(target)
+      .map((id) => this.runs.get(id))
+      .filter((run) => run !== undefined);
+  }
+
+  async #turn(run: TransactionRun): Promise<void> {
+    const hearing = this.#core.machines?.of(this.target);
+    hearing?.watch();
+    if (run.tx.ended) return;
+    const isBusy = run.effects.busy || this.#waitsForContinuity(run);
+    if (isBusy && hearing?.isHeard === false) this.#wait(run, awaitMachine(hearing.evidence));
+    if (isBusy || this.record === null) return;
+    const { shown } = this.#firstWrites;
+    const evidence = await gather(this.#core, run, this.record.value, shown, this.restarts.waits, this.runs);
+    if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
+    if (evidence.machine !== this.#core.machines?.of(this.target)?.evidence) return this.#again();
+    const decision = this.#core.decide(run.tx, evidence);
+    this.#teller.reached(run, decision, evidence.now);
+    switch (decision.kind) {
+      case 'persist':
+        return this.#persist(run, this.#core.disks?.explainFailure(decision) ?? decision, evidence);
+      case 'act':
+        return this.#act(run, decision);
+      case 'wait':
+        return this.#wait(run, decision);
+    }
+  }
+
+  /**
+   * An observer that is back is told first what stands, so that what disagrees shows before the graph changes (I4). And
+   * what continuity is still minting or publishing would outlast a stop.
+   */
+  #waitsForContinuity({ tx }: TransactionRun): boolean {
+    return (isAtDoor(tx) || tx.state.phase === 'stopping') && this.restarts.effects.busy;
+  }
+
+  #again(): void {
+    this.#awake = true;
+  }
+
+  async #persist(run: TransactionRun, decision: Persist, evidence: DeployEvidence): Promise<void> {
+    const record = this.record;
+    if (record === null) return;
+    const now = moment(this.#core.ports.clock);
+    const applied = applyPersist(run.tx, record.value, decision, now);
+    const book = this.#core.releases?.book;
+    const { requires = [], first = [], creations = [] } = book?.termsOf(run.tx, applied.tx, evidence) ?? {};
+    const mutations = [...mutationsOf(decision, applied, run.generation, record.generation), ...creations];
+    const result = await this.#core.journal.commit(mutations, applied.history, { requires });
+    if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
+    if (result.kind === 'conflict') {
+      this.#stale = true;
+      await book?.conflicted(result.key);
+      return this.#again();
+    }
+    book?.created(first, result.generations);
+    const before = run.tx;
+    if (wantsMore(before, applied.tx)) run.dropReadings();
+    // Whoever owned the target moved what others had read of it.
+    if (applied.target.takenBy !== record.value.takenBy) this.#dropOtherReadings(run);
+    run.tx = applied.tx;
+    run.generation = result.generations[0] ?? run.generation;
+    this.record = { value: applied.target, generation: result.generations[1] ?? record.generation };
+    this.#teller.waits(run, null, now);
+    if (before.state.phase !== applied.tx.state.phase) run.effects.abandonLong();
+    this.#teller.persisted(run, before, decision, now);
+    if (applied.tx.ended) this.#drop(run.tx.id);
+    if (decision.forgets === true) this.record = null;
+    if (decision.leaves !== undefined) {
+      this.#stale = true;
+      this.#core.concluded(this.target);
+    }
+    this.#again();
+  }
+
+  #dropOtherReadings(run: TransactionRun): void {
+    for (const other of this.runs.values()) if (other !== run) other.dropReadings();
+  }
+
+  #act(run: TransactionRun, { effect, beside = [] }: Act): void {
+    for (const each of [effect, ...beside]) {
+      const key = run.effects.begin(each);
+      if (key !== null) void this.carryOut(run, key);
+    }
+    if (!run.effects.busy) this.#again();
+  }
+
+  carryOut(run: TransactionRun, key: string): Promise<void> {
+    return run.effects.carryOut(this.#core, key, {
+      target: this.target,
+      progress: (note) => this.#teller.progress(run.tx.id, note),
+      onAnswer: ({ effect, outcome }) => {
+        if (changesTheWorld(effect, { outcome })) run.dropReadings();
+        else if (effect.kind === 'swap') moveInReadings(run, effect);
+        this.wake();
+      },
+    });
+  }
+
+  #wait(run: TransactionRun, decision: Wait): void {
+    this.#teller.waits(run, this.#core.disks?.explainWait(decision) ?? decision, moment(this.#core.ports.clock));
+    run.clearTimer();
+    const due = [decision.wakeAtMs, decision.untilMs].filter((atMs) => atMs !== null);
+    if (due.length === 0) return;
+    const delayMs = Math.max(1, Math.min(...due) - this.#core.ports.clock.monotonicMs());
+    run.cancelTimer = this.#core.ports.timers.after(delayMs, () => {
+      run.cancelTimer = null;
+      run.dropReadings();
+      this.wake();
+    });
+  }
+}
+
+/** Built, and about to change the graph. */
+const isAtDoor = (tx: TransactionRecord | null): boolean => tx?.state.phase === 'sealed' && tx.state.subject !== null;
+
+/** The transactions that have a run: the restart, the head of the queue, and those that still drain. */
+const atWork = ({ restart, queue, draining }: TargetRecord): readonly string[] =>
+  [restart, queue[0], ...draining].filter((id) => id !== undefined && id !== null);

@@ -1,0 +1,81 @@
+import { machineFor } from '../../ports/engine-ports.ts';
+import type { ContinuityRecord } from '../../records/continuity.ts';
+import type { Replica } from '../../records/replica.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
+import type { EngineCore } from '../core.ts';
+import { observeReplica } from '../evidence/read-evidence.ts';
+import type { Versioned } from '../journal.ts';
+import type { TargetActor } from './actor.ts';
+
+/** Processes that are looked at at once. */
+const LOOKS_AT_ONCE = 64;
+/** How long the start waits for looks at most: one that does not come back holds up only what it is about. */
+const ADOPT_MS = 5_000;
+
+/** A target as an engine that begins finds it, by its records. */
+export interface FoundTarget {
+  readonly actor: TargetActor;
+  readonly target: Versioned<TargetRecord>;
+  readonly continuity: Versioned<ContinuityRecord> | null;
+}
+
+/** Takes targets up from their records, and what runs of them; then each goes on by itself. */
+export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): Promise<void> {
+  await Promise.all(
+    found.map(async ({ actor, target, continuity }) => {
+      await actor.load(target);
+      actor.restarts.load(continuity);
+    }),
+  );
+  await adopt(
+    core,
+    found.map(({ actor }) => actor),
+  );
+  for (const { actor } of found) {
+    const machine = core.machines?.of(actor.target);
+    if (!machine) actor.watchLaunches();
+    wakeActor(core, actor, machine?.isHeard === true);
+  }
+}
+
+/** `anew`: the target's machine has a new session, so what runs there is taken up again. Nothing waits for that. */
+export function wakeActor(core: EngineCore, actor: TargetActor, anew: boolean): void {
+  if (anew) {
+    actor.forgetMachine();
+    actor.watchLaunches();
+    for (const replica of replicasOf(actor)) {
+      adoptOne(core, actor, replica).catch((fault: unknown) => core.fault(fault, actor.target));
+    }
+  }
+  actor.wake();
+}
+
+/**
+ * Takes up what runs: each process found by its handle and watched, before anything else is asked of any target. What
+ * is gone is brought back by continuity, and what cannot be judged is held with an incident and looked at again (I6,
+ * I9, I10).
+ */
+async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<void> {
+  const patience = Promise.withResolvers<void>();
+  const withdraw = core.ports.timers.after(ADOPT_MS, patience.resolve);
+  const here = actors.filter(({ target }) => !core.machines?.of(target));
+  const replicas = here.flatMap((actor) => replicasOf(actor).map((replica) => ({ actor, replica }))).values();
+  const oneByOne = async (): Promise<void> => {
+    for (const { actor, replica } of replicas) await adoptOne(core, actor, replica);
+  };
+  await Promise.race([Promise.all(Array.from({ length: LOOKS_AT_ONCE }, oneByOne)), patience.promise]);
+  withdraw();
+}
+
+async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Replica): Promise<void> {
+  const target = actor.record?.value;
+  const isOnDuty = target !== undefined && replica === onDuty(target);
+  const process = isOnDuty ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
+  const { channel } = machineFor(ports, actor.target);
+  // One that cannot be had now is opened by the deployment that needs it.
+  if (process.kind === 'seen' && replica.epoch !== null) void channel.open(replica.handle).catch(() => undefined);
+}
+
+function replicasOf({ record }: TargetActor): readonly Replica[] {
+  return [record?.value.stranded ?? null, record?.value.admitted ?? null].filter((replica) => replica !== null);
+}

@@ -1,0 +1,248 @@
+import type { HistoryDraft, Json, Moment, Mutation } from '@idunn/kernel';
+import { changeEntry } from '../../decisions/rollout/changes.ts';
+import type { Entered, Persist } from '../../decisions/steps/decision.ts';
+import { keyOf } from '../../records/kinds.ts';
+import { migrationView } from '../../records/migration.ts';
+import { DRAINING_LIMIT, flipsOf, onDuty, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
+import {
+  FREEZE_LOG_LIMIT,
+  isInStages,
+  isShared,
+  PHASE_LOG_LIMIT,
+  type ResultRecord,
+  type TransactionRecord,
+  WARNING_LIMIT,
+} from '../../records/transaction.ts';
+import { put } from '../journal.ts';
+
+/** What a decision makes durable, worked out before anything is written. */
+export interface AppliedDecision {
+  readonly tx: TransactionRecord;
+  readonly target: TargetRecord;
+  readonly history: readonly HistoryDraft[];
+}
+
+/** Whole milliseconds between two moments; 0 over a reboot, which makes the span unknown. */
+export const spanMs = (from: Moment, to: Moment): number =>
+  from.bootId === to.bootId ? Math.max(0, to.monotonicMs - from.monotonicMs) : 0;
+
+const rounded = (ms: number): number => Math.round(ms * 10) / 10;
+
+/** The next records and history of one decision. Pure. */
+export function applyPersist(
+  tx: TransactionRecord,
+  target: TargetRecord,
+  decision: Persist,
+  now: Moment,
+): AppliedDecision {
+  const begunAt = tx.begunAt ?? (decision.state.phase === 'queued' ? null : now);
+  const queuedMs = tx.begunAt === null && begunAt !== null ? spanMs(tx.intakeAt, begunAt) : 0;
+  const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;
+  const foreignMs = tx.foreignMs + queuedMs + thawedMs + stagedMs(tx, decision, now) + (decision.foreignMs ?? 0);
+  const ended = decision.leaves === 'end';
+  const changed: TransactionRecord = {
+    ...tx,
+    ...(decision.migration && { migration: decision.migration }),
+    ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
+  };
+  const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
+  const isFlipped = decision.target?.flips !== undefined;
+  const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
+  const next: TransactionRecord = {
+    ...changed,
+    ...stagingAfter(decision),
+    ...(decision.pause && { pause: decision.pause }),
+    ...(decision.stopsFirst && { stopsFirst: true }),
+    begunAt,
+    state: decision.state,
+    since: decision.entered.length === 0 ? tx.since : now,
+    clock: nextClock(tx.clock, decision.clock, now),
+    log: logged(tx.log, decision.entered, now),
+    freezes: (decision.freeze === undefined ? tx.freezes : [...tx.freezes, decision.freeze]).slice(-FREEZE_LOG_LIMIT),
+    foreignMs,
+    result:
+      decision.result === undefined
+        ? tx.result
+        : { ...concluded(changed, decision.result, now, foreignMs), ...newestFlip(moved) },
+    ended: tx.ended || ended,
+  };
+  const after = dequeued(withAborted(moved, tx, decision), tx.id, decision.leaves);
+  return { tx: next, target: after, history: historyOf(tx, next, decision, now) };
+}
+
+/** The writes of one decision, each over the generation that was read. The transaction and the target come first. */
+export function mutationsOf(
+  decision: Persist,
+  { tx, target }: AppliedDecision,
+  ofTransaction: number,
+  ofTarget: number,
+): readonly Mutation[] {
+  return [
+    put('transaction', tx.id, tx, ofTransaction),
+    put('target', tx.target, decision.forgets === true ? null : target, ofTarget),
+    ...(decision.rollout === undefined ? [] : [put('rollout', tx.id, decision.rollout)]),
+    ...(decision.extra ?? []).map(({ kind, id, value }) => ({
+      ...put(kind, id, null),
+      key: keyOf(kind, id),
+      next: value as Mutation['next'],
+    })),
+  ];
+}
+
+function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 'staging'> {
+  if (rollout !== undefined) return { staging: rollout.state === 'promoting' ? 'promoting' : 'stages' };
+  return staging === undefined ? {} : { staging };
+}
+
+/** Nobody may be watching when a rollout fails. That incident lasts until the next command, like one of added files. */
+function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
+  const hasFailed = state.phase === 'returning' || (state.phase === 'aborting' && state.outcome === 'aborted');
+  if (hasFailed && isShared(tx) && state.why.code !== 'expired-by-operator') {
+    return { ...target, abortedRollout: `${tx.id} was aborted, ${state.why.code}: ${state.why.reason}` };
+  }
+  if (tx.state.phase !== 'queued' || state.phase !== 'planned') return target;
+  const { abortedRollout: _, addedFiles: _told, ...cleared } = target;
+  return cleared;
+}
+
+/** The time in the stages is the policy's, not Idunn's. Whatever ends them restarts the clock. */
+const stagedMs = (tx: TransactionRecord, { clock }: Persist, now: Moment): number =>
+  clock === 'restart' && isInStages(tx) ? Math.max(0, spanMs(tx.clock.startedAt, now) - tx.clock.pausedMs) : 0;
+
+/** A target stops being down in the commit that puts a replica on duty, or records a flip. */
+function upAgain(target: TargetRecord, isFlipped: boolean): TargetRecord {
+  const { down, ...up } = target;
+  return down === undefined || (onDuty(target) === null && !isFlipped) ? target : up;
+}
+
+function newestFlip(target: TargetRecord): Pick<ResultRecord, 'static'> {
+  const [flip] = flipsOf(target);
+  if (flip === undefined) return {};
+  const { directory, previous, carried } = flip;
+  return { static: { directory, previous, carried } };
+}
+
+function withCut(target: TargetRecord, decision: Persist): TargetRecord {
+  const isAdmission = (decision.target?.admitted ?? null) !== null;
+  if (decision.cut === undefined && !isAdmission) return target;
+  const { cut: _, ...closed } = target;
+  return decision.cut === undefined || decision.cut === null ? closed : { ...closed, cut: decision.cut };
+}
+
+function nextClock(
+  clock: TransactionRecord['clock'],
+  change: Persist['clock'],
+  now: Moment,
+): TransactionRecord['clock'] {
+  switch (change) {
+    case undefined:
+      return clock;
+    case 'restart':
+      return { startedAt: now, frozenSince: null, pausedMs: 0 };
+    case 'freeze':
+      return { ...clock, frozenSince: now };
+    case 'thaw':
+      return {
+        ...clock,
+        frozenSince: null,
+        pausedMs: clock.pausedMs + (clock.frozenSince === null ? 0 : spanMs(clock.frozenSince, now)),
+      };
+  }
+}
+
+function logged(log: TransactionRecord['log'], entered: readonly Entered[], now: Moment): TransactionRecord['log'] {
+  const entries = [...log];
+  for (const { phase, note, atMs } of entered) {
+    const at = atMs === undefined ? now : { ...now, monotonicMs: atMs, wallMs: now.wallMs - (now.monotonicMs - atMs) };
+    const last = entries.at(-1);
+    if (last !== undefined && last.tookMs === null) {
+      entries[entries.length - 1] = { ...last, tookMs: rounded(spanMs(last.at, at)) };
+    }
+    entries.push({ phase, at, tookMs: null, note: note ?? null });
+  }
+  return entries.slice(-PHASE_LOG_LIMIT);
+}
+
+function concluded(
+  tx: TransactionRecord,
+  result: NonNullable<Persist['result']>,
+  now: Moment,
+  foreignMs: number,
+): ResultRecord {
+  const durationMs = spanMs(tx.intakeAt, now);
+  return {
+    outcome: result.outcome,
+    incarnation: result.incarnation,
+    revision: result.revision,
+    durationMs: rounded(durationMs),
+    ownMs: rounded(Math.max(0, durationMs - foreignMs)),
+    writeGapMs: result.writeGapMs ?? null,
+    requests: result.requests ?? { held: 0, failed: 0, longestHoldMs: 0, measured: false },
+    refusal: result.refusal,
+    ...migrationView(tx.migration),
+    ...(tx.pause && { pause: tx.pause }),
+    ...(tx.warnings && { warnings: tx.warnings }),
+  };
+}
+
+function dequeued(target: TargetRecord, id: string, leaves: Persist['leaves']): TargetRecord {
+  const kept = { ...target, retained: target.retained.slice(0, RETAINED_LIMIT) };
+  if (leaves === undefined) return kept;
+  const free = (holder: string | null): string | null => (holder === id ? null : holder);
+  const queue = target.queue.filter((queued) => queued !== id);
+  const draining = target.draining.filter((other) => other !== id);
+  const { move, ...unmoved } = kept;
+  return {
+    ...(move === id ? unmoved : kept),
+    queue,
+    draining: leaves === 'detach' ? [...draining, id].slice(-DRAINING_LIMIT - 1) : draining,
+    takenBy: free(kept.takenBy),
+    restart: free(kept.restart),
+    awaitedBy: free(kept.awaitedBy),
+  };
+}
+
+/** Every commit adds a history entry. Its fields are listed here, so that no secret can reach one. */
+function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Persist, now: Moment): HistoryDraft[] {
+  const draft = (kind: string, body: Json): HistoryDraft => ({
+    kind,
+    subject: tx.target,
+    actor: tx.actor,
+    tenant: tx.tenant,
+    atMs: now.wallMs,
+    body,
+  });
+  const about = { transaction: tx.id, target: tx.target };
+  const { state } = next;
+  const subject = 'subject' in state ? state.subject : state.phase === 'flipping' ? state.site : null;
+  const tried = subject === null ? {} : { revision: subject.revision };
+  const lines = decision.entered.map(({ phase, note }) =>
+    draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
+  );
+  if (decision.freeze !== undefined) {
+    const { phase, record, admittedAt } = decision.freeze;
+    lines.push(draft('transaction.freeze', { ...about, phase, record, admitted: admittedAt !== null }));
+  }
+  if (decision.rollout !== undefined) {
+    const { kind, body } = changeEntry(decision.rollout);
+    lines.unshift(draft(kind, body));
+  }
+  if (decision.migration !== undefined) {
+    const { failure, epoch = null } = decision.migration;
+    const { migration } = migrationView(decision.migration);
+    lines.push(draft('transaction.migration', { ...about, ...migration, epoch, failure: failure?.code ?? null }));
+  }
+  if (decision.target?.admitted !== undefined && decision.target.admitted !== null) {
+    const { incarnation, epoch, document } = decision.target.admitted;
+    lines.push(draft('target.admitted', { ...about, incarnation, epoch, activation: document.activation }));
+  }
+  if (state.phase === 'flipping' && state.step !== 'intended' && decision.result === undefined) {
+    const { step, site, previous, carried } = state;
+    lines.push(draft('transaction.flip', { ...about, step, ...site, previous, carried }));
+  }
+  if (decision.result !== undefined) {
+    lines.push(draft('transaction.outcome', { ...about, ...(next.result as unknown as { [name: string]: Json }) }));
+  }
+  if (lines.length === 0) lines.push(draft('transaction.progress', { ...about, phase: next.state.phase }));
+  return lines;
+}

@@ -1,0 +1,95 @@
+import { type Moment, moment } from '@idunn/kernel';
+import { changeNote } from '../../decisions/rollout/changes.ts';
+import type { Decision, Persist, Wait } from '../../decisions/steps/decision.ts';
+import type { Phase } from '../../model/phase.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { TransactionEvent } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { isoAt, noteOf, phaseEvents } from '../show.ts';
+import type { TransactionRun } from './transaction-run.ts';
+
+const HANDOVER: readonly Phase[] = [
+  'incumbent-fenced',
+  'write-lease-granted',
+  'ready-observed',
+  'route-published',
+  'route-observed',
+];
+
+/** Tells whoever listens what the transactions of one target do. Nothing is decided by it. */
+export class Teller {
+  readonly #core: EngineCore;
+  readonly #target: string;
+
+  constructor(core: EngineCore, target: string) {
+    this.#core = core;
+    this.#target = target;
+  }
+
+  /** A restart has begun, with the phases that it enters at once. */
+  began({ id, log }: TransactionRecord): void {
+    const now = moment(this.#core.ports.clock);
+    log.forEach(({ phase, note, tookMs }) => {
+      const event = { event: 'phase' as const, phase: phase as Phase, note };
+      this.#emit(id, now, { ...event, tookMs: null });
+      if (tookMs !== null) this.#emit(id, now, { ...event, tookMs });
+    });
+  }
+
+  /** Phases of the handover are shown as they are seen to hold, and recorded after the hot path. */
+  reached(run: TransactionRun, decision: Decision, now: Moment): void {
+    const { reached } = decision;
+    if (reached === undefined || run.tx.state.phase === 'returning') return;
+    const from = HANDOVER.indexOf(reached);
+    for (const phase of HANDOVER.slice(0, from + 1)) {
+      if (run.reached[phase] !== undefined) continue;
+      run.reached[phase] = now.monotonicMs;
+      if (phase !== 'incumbent-fenced') {
+        this.#emit(run.tx.id, now, { event: 'phase', phase, tookMs: null, note: null });
+      }
+    }
+  }
+
+  /** What was made durable; `before` is the record that it took the place of. */
+  persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
+    if (decision.rollout !== undefined)
+      this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
+    const shown = Object.keys(run.reached);
+    for (const event of phaseEvents(before, run.tx, decision.entered, shown)) this.#emit(run.tx.id, now, event);
+    if (decision.result !== undefined && run.tx.result !== null) {
+      this.#emit(run.tx.id, now, { event: 'outcome', ...run.tx.result });
+    }
+  }
+
+  /** An outcome that turned out to be durable: the answer to its commit was lost. */
+  missed({ tx }: TransactionRun, { id, result }: TransactionRecord): void {
+    if (tx.result !== null || result === null) return;
+    this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result });
+  }
+
+  progress(transaction: string, note: { readonly step: string; readonly text: string }): void {
+    this.#emit(transaction, moment(this.#core.ports.clock), { event: 'progress', ...note });
+  }
+
+  /** What a run waits on, `null` when it goes on; told once, and kept with its begin. */
+  waits(run: TransactionRun, decision: Wait | null, now: Moment): void {
+    const before = run.waiting;
+    if (decision === null) run.clearTimer();
+    if (before?.wait.what === decision?.what) {
+      if (before !== null && decision !== null) run.waiting = { wait: decision, since: before.since };
+      return;
+    }
+    run.waiting = decision === null ? null : { wait: decision, since: now };
+    this.#emit(run.tx.id, now, { event: 'wait', wait: run.waiting === null ? null : noteOf(run.waiting, now) });
+  }
+
+  #emit(
+    transaction: string,
+    now: Moment,
+    event: DistributiveOmit<TransactionEvent, 'at' | 'target' | 'transaction'>,
+  ): void {
+    this.#core.emit({ at: isoAt(now), target: this.#target, transaction, ...event });
+  }
+}
+
+type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;

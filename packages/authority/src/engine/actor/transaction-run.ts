@@ -1,0 +1,86 @@
+import type { Moment } from '@idunn/kernel';
+import type { Wait } from '../../decisions/steps/decision.ts';
+import type { ActivationEvidence, DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { type EffectMemory, EffectRunner } from '../effects/effect-runner.ts';
+
+/** Evidence that is costly to read. A run keeps it until an event or an effect makes it stale. */
+export type RunReadings = Pick<DeployEvidence, 'rows' | 'route' | 'claim' | 'consent' | 'holder' | 'others'> & {
+  readonly processes: Readonly<Record<string, Pick<ActivationEvidence, 'found' | 'process'>>>;
+};
+
+/** What a run knows beside its record, as plain values; a crash takes it. */
+export interface RunMemory extends EffectMemory {
+  readonly reached: Readonly<Record<string, number>>;
+  readonly receipts: Marks['receipts'];
+  readonly readings: RunReadings | null;
+  readonly readAtMs: number;
+  readonly waiting: TransactionRun['waiting'];
+}
+
+/** One transaction at work in this process. Everything but the record is memory that a crash may take. */
+export class TransactionRun {
+  tx: TransactionRecord;
+  generation: number;
+  readonly effects = new EffectRunner();
+  readonly reached: Record<string, number> = {};
+  #receipts: Marks['receipts'] = {};
+  readings: RunReadings | null = null;
+  readAtMs = 0;
+  /** Counts the calls of `dropReadings`, so that a reading which began before the last one is not kept. */
+  readingsDropped = 0;
+  waiting: { readonly wait: Wait; readonly since: Moment } | null = null;
+  cancelTimer: (() => void) | null = null;
+
+  constructor(tx: TransactionRecord, generation: number) {
+    this.tx = tx;
+    this.generation = generation;
+  }
+
+  get memory(): RunMemory {
+    const { readings, readAtMs, waiting } = this;
+    const reached = { ...this.reached };
+    return { ...this.effects.memory, reached, receipts: this.#receipts, readings, readAtMs, waiting };
+  }
+
+  /** Goes on from what was known at a moment, with the same effects under way. */
+  recall(memory: RunMemory): void {
+    this.effects.recall(memory);
+    Object.assign(this.reached, memory.reached);
+    this.#receipts = memory.receipts;
+    this.readings = memory.readings;
+    this.readAtMs = memory.readAtMs;
+    this.waiting = memory.waiting;
+  }
+
+  /** The world may have changed, so the next decision reads it again. */
+  dropReadings(): void {
+    this.readings = null;
+    this.readingsDropped += 1;
+  }
+
+  abort(): void {
+    this.effects.abort();
+    this.clearTimer();
+  }
+
+  marks(firstWrites: Marks['firstWrites']): Marks {
+    return { reached: this.reached, firstWrites, receipts: this.#receipts };
+  }
+
+  /** What the observer said last of each activation stands for as long as it cannot be asked (I4). */
+  hear(slots: Readonly<Record<string, ActivationEvidence>>): void {
+    const receipts: Record<string, Marks['receipts'][string]> = {};
+    for (const [activation, { word }] of Object.entries(slots)) {
+      const said = word.kind === 'seen' ? word.value.ready : null;
+      const ready = word.kind === 'unknown' ? this.#receipts[activation] : said;
+      if (ready?.activation === activation) receipts[activation] = ready;
+    }
+    this.#receipts = receipts;
+  }
+
+  clearTimer(): void {
+    this.cancelTimer?.();
+    this.cancelTimer = null;
+  }
+}

@@ -1,0 +1,89 @@
+import { digestJson, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { servedCommits } from '../../decisions/batches/schedule.ts';
+import {
+  BATCH_TARGET_LIMIT,
+  type BatchEntry,
+  type BatchRecord,
+  batchIdOf,
+  ENDED_BATCH_LIMIT,
+  isClosed,
+  OPEN_BATCH_LIMIT,
+  operationOf,
+} from '../../records/batch.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { type IntakeContext, repeated, roleOf } from '../intake/intake.ts';
+import { guardsOf, whyChanged } from '../intake/preconditions.ts';
+import { put } from '../journal.ts';
+import type { BatchAsking, BatchOrder } from './batches-api.ts';
+
+const digestOf = ({ request, actor, tenant, guarded }: BatchAsking): BatchRecord['asked'] =>
+  digestJson({ request, by: roleOf(actor), tenant, ...(guarded && { expect: guarded.expect }) });
+
+export const repeatedBatch = (known: BatchRecord, asking: BatchAsking): Outcome<BatchRecord> =>
+  known.asked === digestOf(asking)
+    ? ok(known)
+    : refused(refusal('operation-conflict', `The operation ${known.operation} was another request: ${known.title}.`));
+
+/** One compare-and-swap stores the batch, which is its own receipt, and lets the oldest ended ones go (I12). */
+export async function takeInBatch(
+  context: IntakeContext,
+  asking: BatchAsking,
+  order: BatchOrder,
+): Promise<Outcome<BatchRecord>> {
+  const { journal, ports } = context;
+  const kept = (await journal.all('batch')).toSorted((a, b) => b.generation - a.generation).map(({ value }) => value);
+  const open = kept.filter(({ endedAt }) => endedAt === undefined);
+  const why = whyNoRoom(order, open) ?? (await whyTaken(context, asking, order));
+  if (why !== null) return refused(why);
+  const entries: BatchEntry[] = [];
+  for (const entry of order.entries) {
+    const record = order.schedule === undefined ? undefined : await journal.read('target', entry.target);
+    entries.push(record === undefined ? entry : { ...entry, served: servedCommits(record?.value ?? null) });
+  }
+  const { operationId: operation, guarded } = asking;
+  const [id, by, at] = [batchIdOf(operation), requesterIn(asking), moment(ports.clock)];
+  const asked = digestOf(asking);
+  const value: BatchRecord = { schema: 'idunn.batch/v1', id, operation, ...by, asked, at, ...order, entries };
+  const pruned = kept.filter(isClosed).slice(ENDED_BATCH_LIMIT - 1);
+  const body = { title: order.title, operation, targets: entries.map(({ target }) => target) };
+  const kind = order.schedule === undefined ? 'batch.accepted' : 'batch.scheduled';
+  const result = await journal.commit(
+    [put('batch', id, value, 'absent'), ...pruned.map((one) => put('batch', one.id, null))],
+    [askedEntry(by, { kind, subject: id, atMs: at.wallMs, body })],
+    guarded && guardsOf(guarded, 'desired', guarded.target),
+  );
+  if (result.kind === 'committed') return ok(value);
+  const changed = guarded && (await whyChanged(journal, guarded.expect, 'desired', guarded.target));
+  return refused(changed ?? refusal('intake-uncertain', `The record store did not confirm ${id}.`));
+}
+
+function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord[]): Refusal | null {
+  if (entries.length > BATCH_TARGET_LIMIT) {
+    return refusal('batch-limit', `It has ${entries.length} targets, and a batch takes ${BATCH_TARGET_LIMIT}.`);
+  }
+  if (open.length >= OPEN_BATCH_LIMIT) return refusal('batch-limit', `${open.length} batches are open.`);
+  // The first of two to deploy would supersede the other.
+  const targets = new Set(schedule === undefined ? [] : entries.map(({ target }) => target));
+  for (const other of open.filter((one) => one.schedule !== undefined)) {
+    const shared = other.entries.find(({ target, end }) => end === undefined && targets.has(target));
+    if (shared === undefined) continue;
+    const remedy = `Run idunn cancel ${other.id}, and then this command again.`;
+    return refusal('schedule-conflict', `${shared.target} is scheduled already, by ${other.actor}.`, { remedy });
+  }
+  return null;
+}
+
+/** A batch follows whatever has the operation id of an entry, so that must be the same request. */
+async function whyTaken({ journal }: IntakeContext, asking: BatchAsking, order: BatchOrder): Promise<Refusal | null> {
+  const { operationId: operation } = asking;
+  const single = await journal.read('operation', operation);
+  if (single !== null) {
+    return refusal('operation-conflict', `The operation ${operation} was another request on ${single.value.target}.`);
+  }
+  for (const { target, request } of order.entries) {
+    const known = await journal.read('operation', operationOf({ operation }, target));
+    const again = known === null ? null : repeated(known, { ...requesterIn(asking), target, request });
+    if (again?.ok === false) return again.refusal;
+  }
+  return null;
+}

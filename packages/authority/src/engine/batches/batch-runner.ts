@@ -1,0 +1,255 @@
+import { moment, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
+import { type decideBatch, type EntryEvidence, endedWell, isWatched, withEnd } from '../../decisions/batches/batch.ts';
+import { isLate, SCHEDULE } from '../../decisions/batches/schedule.ts';
+import { type BatchEntry, type BatchRecord, batchIdOf, isBatchId, isClosed, operationOf } from '../../records/batch.ts';
+import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
+import type { Command, EngineApi, Withdrawal } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { withdraw } from '../intake/withdraw.ts';
+import { put, type Versioned } from '../journal.ts';
+import { repeatedBatch, takeInBatch } from './batch-intake.ts';
+import type { BatchAsking, BatchesApi, BatchOrder } from './batches-api.ts';
+
+/** Wait after a fault of the store, or an answer that asks for a repeat. */
+const PAUSE_MS = 1_000;
+const ASK_AGAIN: ReadonlySet<string> = new Set(['intake-uncertain', 'fleet-ending']);
+
+type Held = Versioned<BatchRecord>;
+
+/** Follows `decideBatch` for every batch that is not closed, each in turns of its own. Only the records survive. */
+export class BatchBook implements BatchesApi {
+  readonly #core: EngineCore;
+  readonly #decide: typeof decideBatch;
+  #submit: EngineApi['submit'];
+  /** As last read, only to know whom to wake. */
+  readonly #live = new Map<string, BatchRecord>();
+  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #awake = new Set<string>();
+  readonly #timers = new Map<string, () => void>();
+  readonly #listeners = new Set<(id: string) => void>();
+  #reported = new Set<string>();
+
+  constructor(core: EngineCore, submit: EngineApi['submit'], decide: typeof decideBatch) {
+    this.#core = core;
+    this.#decide = decide;
+    this.#submit = submit;
+  }
+
+  /** Before any transaction is taken up: one whose time ran out while no daemon ran must not get to its handover. */
+  async load(): Promise<void> {
+    const { journal, ports, reader } = this.#core;
+    for (const { value: batch } of await journal.all('batch')) {
+      if (!isClosed(batch)) this.#live.set(batch.id, batch);
+      if (batch.endedAt !== undefined || !(batch.cancelled !== undefined || isLate(batch, moment(ports.clock))))
+        continue;
+      for (const transaction of (await this.read(batch.id))?.running.values() ?? []) {
+        await withdraw(reader, this.#withdrawal(batch, transaction));
+      }
+    }
+    this.#report();
+  }
+
+  start(): void {
+    for (const id of this.#live.keys()) this.#wake(id);
+  }
+
+  /** A transaction of the target has an outcome, or has left its queue. */
+  changed(target: string): void {
+    for (const batch of this.#live.values()) {
+      if (batch.entries.some((entry) => entry.target === target && isWatched(batch, entry))) this.#wake(batch.id);
+    }
+  }
+
+  async stop(): Promise<void> {
+    for (const cancel of this.#timers.values()) cancel();
+    await Promise.all(this.#turns.values());
+  }
+
+  async holderOf(operationId: string): ReturnType<BatchesApi['holderOf']> {
+    const { journal } = this.#core;
+    if ((await journal.read('operation', operationId)) !== null) return 'command';
+    return (await journal.read('batch', batchIdOf(operationId))) === null ? null : 'batch';
+  }
+
+  async repeat(asking: BatchAsking): Promise<Outcome<BatchRecord> | null> {
+    const known = await this.#core.journal.read('batch', batchIdOf(asking.operationId));
+    return known === null ? null : repeatedBatch(known.value, asking);
+  }
+
+  /** One at a time, because limits and schedules are judged over all batches. */
+  submit(asking: BatchAsking, order: BatchOrder): Promise<Outcome<BatchRecord>> {
+    return this.#inTurn('intake', async () => {
+      const taken = (await this.repeat(asking)) ?? (await takeInBatch(this.#core.reader, asking, order));
+      if (taken.ok && !isClosed(taken.value)) this.#live.set(taken.value.id, taken.value);
+      return taken;
+    }).finally(() => this.#wake(batchIdOf(asking.operationId)));
+  }
+
+  cancel(id: string, by: Requester): Promise<Outcome<BatchRecord>> {
+    if (!isBatchId(id)) return Promise.resolve(refused(refusal('batch-unknown', 'That is not the id of a batch.')));
+    return this.#inTurn(id, async (): Promise<Outcome<BatchRecord>> => {
+      const held = await this.#core.journal.read('batch', id);
+      if (held === null) return refused(refusal('batch-unknown', `No batch ${id} is kept.`));
+      if (held.value.cancelled !== undefined) return ok(held.value);
+      if (isClosed(held.value)) return refused(refusal('nothing-to-cancel', `${id} has ended.`));
+      const cancelled = { ...held.value, cancelled: { ...requesterIn(by), at: moment(this.#core.ports.clock) } };
+      await this.#persist(held, cancelled);
+      return ok(cancelled);
+    }).finally(() => this.#wake(id));
+  }
+
+  async read(id: string): ReturnType<BatchesApi['read']> {
+    const held = isBatchId(id) ? await this.#core.journal.read('batch', id) : null;
+    if (held === null) return null;
+    const running = new Map<string, string>();
+    let version = held.generation;
+    for (const { target } of held.value.entries.filter(({ begun, end }) => begun && end === undefined)) {
+      const receipt = await this.#core.journal.read('operation', operationOf(held.value, target));
+      if (receipt !== null) running.set(target, receipt.value.transaction);
+      version = Math.max(version, receipt?.generation ?? 0);
+    }
+    return { batch: held.value, running, version };
+  }
+
+  open(): readonly string[] {
+    const open = [...this.#live.values()].filter(({ endedAt }) => endedAt === undefined);
+    return open.sort((a, b) => a.at.wallMs - b.at.wallMs).map(({ id }) => id);
+  }
+
+  submitBy(submit: EngineApi['submit']): void {
+    this.#submit = submit;
+  }
+
+  subscribe(listener: (id: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  #inTurn<T>(id: string, work: () => Promise<T>): Promise<T> {
+    const done = (this.#turns.get(id) ?? Promise.resolve()).then(work);
+    const forget = (): void => void (this.#turns.get(id) === last && this.#turns.delete(id));
+    const last = done.then(forget, forget);
+    this.#turns.set(id, last);
+    return done;
+  }
+
+  #wake(id: string): void {
+    if (this.#awake.has(id)) return;
+    this.#awake.add(id);
+    void this.#inTurn(id, async () => {
+      this.#awake.delete(id);
+      const delayMs = await this.#turn(id).catch((fault: unknown) => {
+        this.#core.fault(fault, id);
+        return PAUSE_MS;
+      });
+      this.#timers.get(id)?.();
+      this.#timers.delete(id);
+      if (delayMs === null || this.#core.stopped) return;
+      const cancel = this.#core.ports.timers.after(Math.max(1, delayMs), () => this.#wake(id));
+      this.#timers.set(id, cancel);
+    });
+  }
+
+  /** Answers when to look again. */
+  async #turn(id: string): Promise<number | null> {
+    const { journal, ports } = this.#core;
+    while (!this.#core.stopped) {
+      const held = await journal.read('batch', id);
+      if (held === null) return null;
+      const batch = held.value;
+      if (isClosed(batch)) this.#live.delete(id);
+      else this.#live.set(id, batch);
+      for (const listener of this.#listeners) listener(id);
+      const entries = await this.#evidence(batch);
+      const decision = this.#decide(batch, { now: moment(ports.clock), entries });
+      if (decision.kind === 'rest') {
+        this.#report();
+        return decision.wakeInMs;
+      }
+      if (decision.kind === 'persist') await this.#persist(held, decision.batch);
+      else if (decision.kind === 'cancel') {
+        if (!(await this.#submit(this.#withdrawal(batch, decision.transaction))).ok) return PAUSE_MS;
+      } else {
+        const { entry } = decision;
+        const seen = entries.get(entry.target);
+        const taken = await this.#submit(commandOf(batch, entry, seen?.generation ?? 0));
+        if (taken.ok) continue;
+        if (ASK_AGAIN.has(taken.refusal.code)) return PAUSE_MS;
+        const end = { outcome: 'rejected', transaction: null, refusal: taken.refusal } as const;
+        const ended = withEnd(batch, entry, end, seen?.record ?? null);
+        await this.#persist(held, { ...batch, entries: batch.entries.map((one) => (one === entry ? ended : one)) });
+      }
+    }
+    return null;
+  }
+
+  async #evidence(batch: BatchRecord): Promise<ReadonlyMap<string, EntryEvidence & { generation: number }>> {
+    const { journal } = this.#core;
+    const read = async ({ target, begun }: BatchEntry) => {
+      const record = batch.schedule === undefined ? null : await journal.read('target', target);
+      const receipt = begun ? await journal.read('operation', operationOf(batch, target)) : null;
+      const transaction = receipt === null ? null : await journal.read('transaction', receipt.value.transaction);
+      const seen = { record: record?.value ?? null, transaction: transaction?.value ?? null };
+      const isNext = begun && receipt === null && batch.schedule === undefined;
+      const lastWord = isNext ? await this.#lastWord(target) : null;
+      return [target, { ...seen, ...(lastWord && { lastWord }), generation: record?.generation ?? 0 }] as const;
+    };
+    return new Map(await Promise.all(batch.entries.filter((entry) => isWatched(batch, entry)).map(read)));
+  }
+
+  async #lastWord(target: string): Promise<EntryEvidence['lastWord']> {
+    const { journal } = this.#core;
+    // A removal leaves only the receipts.
+    const id =
+      (await journal.read('desired', target))?.value.operation ??
+      (await journal.read('receipts', target))?.value.kept.at(-1);
+    const last = id === undefined ? undefined : (await journal.read('operation', id))?.value;
+    if (last?.operation.endsWith(`:${target}`) !== true) return last;
+    // The command of a batch was given when the batch was.
+    const batch = await journal.read('batch', batchIdOf(last.operation.slice(0, -target.length - 1)));
+    return { ...last, at: batch?.value.at ?? last.at };
+  }
+
+  #withdrawal(batch: BatchRecord, transaction: string): Withdrawal {
+    const { ids, clock } = this.#core.ports;
+    const by = batch.cancelled ?? { actor: SCHEDULE, tenant: batch.tenant, reason: `${batch.id} is too late` };
+    return { kind: 'cancel', operationId: risingId(ids, clock, 'op'), transaction, ...requesterIn(by) };
+  }
+
+  async #persist({ value: before, generation }: Held, batch: BatchRecord): Promise<void> {
+    const { id, title, cancelled, endedAt, entries } = batch;
+    const told = (kind: string, by: Requester, body: { readonly outcome?: string }) =>
+      askedEntry(by, { kind, subject: id, atMs: this.#core.ports.clock.wallMs(), body: { title, ...body } });
+    const outcome = `${entries.filter(({ end }) => endedWell(end)).length} of ${entries.length} done`;
+    const history = [
+      ...(cancelled !== undefined && before.cancelled === undefined ? [told('batch.cancelled', cancelled, {})] : []),
+      ...(endedAt !== undefined && before.endedAt === undefined ? [told('batch.ended', batch, { outcome })] : []),
+    ];
+    const { kind } = await this.#core.journal.commit([put('batch', id, batch, generation)], history);
+    if (kind !== 'committed') throw new StoreFault('store-write-failed', `${id}: ${kind}`);
+  }
+
+  #report(): void {
+    const details = new Map<string, string>();
+    for (const batch of this.#live.values()) {
+      for (const { target, end } of batch.entries.filter(({ missed }) => missed)) {
+        const why = end?.refusal?.reason ?? '';
+        details.set(target, `${batch.id} did not deploy ${target}: ${end?.outcome}. ${why}`.trim());
+      }
+    }
+    for (const target of new Set([...this.#reported, ...details.keys()])) {
+      const detail = details.get(target);
+      this.#core.incidents.report(target, new Map(detail ? [['schedule-missed', detail]] : []), 'batches');
+    }
+    this.#reported = new Set(details.keys());
+  }
+}
+
+/** A scheduled command is taken only if the target is still as the decision saw it. */
+const commandOf = (batch: BatchRecord, { target, request }: BatchEntry, generation: number): Command => ({
+  ...request,
+  ...requesterIn(batch),
+  target,
+  operationId: operationOf(batch, target),
+  ...(batch.schedule === undefined ? {} : { ifGeneration: generation }),
+});

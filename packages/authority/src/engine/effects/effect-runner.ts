@@ -1,0 +1,128 @@
+import { refusal, refused } from '@idunn/kernel';
+import { type Effect, type EffectAnswer, effectKey, isLong } from '../../decisions/steps/effects.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { MachineSilent } from '../../ports/machine-link.ts';
+import type { EngineCore } from '../core.ts';
+import { perform } from './perform.ts';
+import type { Performing } from './performing.ts';
+
+/** How many answers a runner remembers; it drops the oldest beyond that. */
+const ANSWERS_LIMIT = 512;
+
+/** A runner's state as plain values, by effect key. */
+export interface EffectMemory {
+  readonly answers: readonly (readonly [string, EffectAnswer])[];
+  readonly running: readonly (readonly [string, Effect])[];
+}
+
+/**
+ * Carries out the effects of one transaction, or of one restart controller, and remembers their answers. A crash loses
+ * the answers, which is safe because every effect can be repeated (I6).
+ */
+export class EffectRunner {
+  /** By effect key, oldest first. Decisions read this object itself, so that no step has to copy it. */
+  readonly answers: Record<string, EffectAnswer> = {};
+  readonly #running = new Map<string, { readonly effect: Effect; readonly abort: AbortController }>();
+
+  get memory(): EffectMemory {
+    const running = [...this.#running].map(([key, { effect }]) => [key, effect] as const);
+    return { answers: Object.entries(this.answers), running };
+  }
+
+  recall({ answers, running }: EffectMemory): void {
+    for (const [key, answer] of answers) this.answers[key] = answer;
+    for (const [, effect] of running) this.begin(effect);
+  }
+
+  /** The keys of the effects that are under way. */
+  get running(): readonly string[] {
+    return [...this.#running.keys()];
+  }
+
+  /** An effect is under way that the next decision must wait for. */
+  get busy(): boolean {
+    for (const { effect } of this.#running.values()) if (!isLong(effect.kind)) return true;
+    return false;
+  }
+
+  /** Marks an effect as under way and returns its key; `null` if it is under way already. */
+  begin(effect: Effect): string | null {
+    const key = effectKey(effect);
+    if (this.#running.has(key)) return null;
+    this.#running.set(key, { effect, abort: new AbortController() });
+    return key;
+  }
+
+  /**
+   * Carries out an effect that was begun. `onAnswer` runs in the tick that stores the answer, so that no decision sees
+   * the answer beside readings which the effect has made stale.
+   */
+  async carryOut(
+    core: EngineCore,
+    key: string,
+    owner: Pick<Performing, 'target' | 'progress'> & { readonly onAnswer: (answer: EffectAnswer) => void },
+  ): Promise<void> {
+    const begun = this.#running.get(key);
+    if (begun === undefined) return;
+    const { effect, abort } = begun;
+    const { ports, library, takenPorts } = core;
+    const { target, progress, onAnswer } = owner;
+    const attempts = (this.answers[key]?.attempts ?? 0) + 1;
+    const machine = machineFor(ports, target);
+    const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts };
+    if (effect.kind === 'erase' && effect.part === 'files') core.removing?.(context.target, effect.by.actor);
+    let outcome: EffectAnswer['outcome'] | null = null;
+    try {
+      outcome = await core.building(effect.kind, target, () => perform(context, effect, core.states));
+    } catch (fault) {
+      if (!(fault instanceof MachineSilent)) throw fault;
+      // Silence is no answer (I10), where the target waits for that machine: it is woken when the machine is back.
+      const hearing = core.machines?.of(target)?.evidence;
+      const waits = hearing?.name === fault.machine && hearing.standing !== 'destroyed';
+      if (!waits) outcome = refused(refusal('agent-silent', `${fault.message}.`));
+    }
+    if (outcome?.ok === false && ports.fullDisk !== undefined) await core.disks?.look();
+    if (core.stopped || this.#running.get(key) !== begun) return;
+    this.#running.delete(key);
+    if (outcome === null) return core.machines?.of(target)?.missed();
+    const answer = { effect, outcome, atMs: ports.clock.monotonicMs(), attempts };
+    this.remember(key, answer);
+    onAnswer(answer);
+  }
+
+  remember(key: string, answer: EffectAnswer): void {
+    delete this.answers[key];
+    this.answers[key] = answer;
+    for (const oldest of Object.keys(this.answers).slice(0, -ANSWERS_LIMIT)) delete this.answers[oldest];
+  }
+
+  /** A lease connection has closed, so the next decision opens it and grants again. */
+  forgetChannel(activation: string): void {
+    for (const key of Object.keys(this.answers)) {
+      if (key === `open-channel ${activation}` || key.startsWith(`grant ${activation} `)) delete this.answers[key];
+    }
+  }
+
+  /** A link is back, so the next decision retries refused effects without their back-off. */
+  forgetRefusals(): void {
+    for (const [key, { outcome }] of Object.entries(this.answers)) if (!outcome.ok) delete this.answers[key];
+  }
+
+  /** As after a crash: every effect that is still needed is repeated (I6). */
+  forgetAll(): void {
+    for (const key of Object.keys(this.answers)) delete this.answers[key];
+  }
+
+  /** Aborts the effects that decisions do not wait for, and ignores their answers. */
+  abandonLong(): void {
+    for (const [key, { effect, abort }] of this.#running) {
+      if (!isLong(effect.kind)) continue;
+      abort.abort();
+      this.#running.delete(key);
+    }
+  }
+
+  abort(): void {
+    for (const { abort } of this.#running.values()) abort.abort();
+  }
+}

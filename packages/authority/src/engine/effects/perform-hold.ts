@@ -1,0 +1,24 @@
+import { type Outcome, ok, pause } from '@idunn/kernel';
+import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
+import type { Performing } from './performing.ts';
+
+const LOOK_MS = 50;
+
+export function holdRoute({ ports }: Performing, effect: EffectOf<'hold-route'>): Promise<Outcome<'held'>> {
+  const { kind: _, route, termMs, ...options } = effect;
+  return ports.route.hold(route, termMs, options);
+}
+
+/** Requests that begin meanwhile do not count, so a busy service does not prolong it. Nor does a silent proxy. */
+export async function awaitRequests(
+  { ports: { clock, timers, route: proxy }, signal }: Performing,
+  { route, withinMs }: EffectOf<'await-requests'>,
+): Promise<Outcome<EffectResult<'await-requests'>>> {
+  const begunMs = clock.monotonicMs();
+  for (let waitedMs = 0; waitedMs < withinMs && !signal.aborted; waitedMs = clock.monotonicMs() - begunMs) {
+    const open = await proxy.openOlderThan?.(route, waitedMs);
+    if (open?.kind !== 'seen' || open.value === 0) break;
+    await pause(timers, Math.min(LOOK_MS, withinMs - waitedMs), signal);
+  }
+  return ok({ tookMs: clock.monotonicMs() - begunMs });
+}

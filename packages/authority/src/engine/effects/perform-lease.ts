@@ -1,0 +1,109 @@
+import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
+import type { LeasePort, LeaseRows } from '../../ports/lease-port.ts';
+import { type Performing, planOf, unfit } from './performing.ts';
+
+/** How long a process may take to read the nonce back. */
+const ECHO_MS = 1_000;
+
+/** The lease connection's part. */
+export async function speak(
+  context: Performing,
+  effect:
+    | EffectOf<'open-channel'>
+    | EffectOf<'echo'>
+    | EffectOf<'relinquish'>
+    | EffectOf<'withdraw'>
+    | EffectOf<'grant'>,
+): Promise<Outcome<unknown>> {
+  const { channel } = context.machine;
+  switch (effect.kind) {
+    case 'open-channel':
+      return channel.open(effect.handle);
+    case 'echo': {
+      const stores = (await planOf(context, effect)).state?.stores ?? [];
+      const echoed = await channel.echo(effect.activation, effect.nonce, ECHO_MS);
+      const carrying = stores.filter(({ kind }) => kind === 'sqlite');
+      return ok(echoed.kind === 'seen' && carrying.every(({ id }) => echoed.value[id] === effect.nonce));
+    }
+    case 'relinquish': {
+      const { requestId, epoch, termMs, withinMs } = effect;
+      return ok(await channel.relinquish(effect.activation, { requestId, epoch, termMs }, withinMs));
+    }
+    case 'withdraw':
+      await channel.withdraw(effect.activation, effect.requestId);
+      return ok('withdrawn');
+    case 'grant':
+      return channel.grant(effect.grant.activation, effect.grant);
+  }
+}
+
+/** The lease driver's part. */
+export async function lease(
+  context: Performing,
+  effect:
+    | EffectOf<'prepare-lease'>
+    | EffectOf<'adopt-lease'>
+    | EffectOf<'write-claim'>
+    | EffectOf<'write-nonce'>
+    | EffectOf<'swap'>,
+): Promise<Outcome<unknown>> {
+  const { state } = await planOf(context, effect);
+  if (state === null) return unfit(effect);
+  const port = context.machine.lease;
+  switch (effect.kind) {
+    case 'prepare-lease':
+      return port.prepare(state);
+    case 'adopt-lease':
+      return (
+        port.adopt?.(state, effect.epoch) ??
+        refused(refusal('lease-row-unreadable', 'The lease driver cannot take over the state of another machine.'))
+      );
+    case 'write-claim':
+      return port.writeClaim(state, effect.claim, effect.over);
+    case 'write-nonce':
+      return port.writeNonce(state, effect.nonce);
+    case 'swap': {
+      const { from, to } = effect.move;
+      const { release, stateSchema, deadlineMs } = effect;
+      return ok(await port.swap(state, { from, to: { ...to, release, stateSchema }, deadlineMs }));
+    }
+  }
+}
+
+/** The row is made durable and then read; the route is read by itself meanwhile (I3). */
+export async function confirm(
+  context: Performing,
+  effect: EffectOf<'confirm'>,
+): Promise<Outcome<EffectResult<'confirm'>>> {
+  const { state, route, launch } = await planOf(context, effect);
+  const { target, machine } = context;
+  const { searches: release, activation } = effect;
+  // It comes first, so that the readings below are fresh.
+  const warnings = release && (await machine.workload.strayDatabases?.({ target, release, launch }, activation));
+  const router = context.ports.route;
+  const [rows, served, report] = await Promise.all([
+    state === null ? ok(null) : durableRows(context.machine.lease, state),
+    route === null ? null : router.read(route.name),
+    route === null ? null : router.switchReport(route.name, effect.heldWithinMs),
+  ]);
+  if (!rows.ok) return rows;
+  if (served !== null && served.kind !== 'seen') return refused(refusal('route-unreadable', whyNot(served)));
+  const read = {
+    rows: rows.value,
+    route: served?.value ?? null,
+    report: report?.kind === 'seen' ? report.value : null,
+  };
+  return ok(warnings === undefined || warnings.length === 0 ? read : { ...read, warnings });
+}
+
+async function durableRows(port: LeasePort, state: StateContract): Promise<Outcome<LeaseRows>> {
+  const durable = await port.sync(state);
+  if (!durable.ok) return durable;
+  const read = await port.read(state);
+  return read.kind === 'seen' ? ok(read.value) : refused(refusal('lease-row-unreadable', whyNot(read)));
+}
+
+const whyNot = (evidence: Evidence<unknown>): string =>
+  evidence.kind === 'unknown' ? evidence.because : 'it is absent';

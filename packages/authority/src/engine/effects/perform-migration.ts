@@ -1,0 +1,41 @@
+import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Plan, withRehearsalTime } from '@idunn/release';
+import type { EffectOf } from '../../decisions/steps/effects.ts';
+import { type Performing, planOf } from './performing.ts';
+
+export async function readState(context: Performing, effect: EffectOf<'read-state'>): Promise<Outcome<unknown>> {
+  const { state } = await planOf(context, effect);
+  return ok({ state, rows: state === null ? absent : await context.machine.lease.read(state) });
+}
+
+/** The migration driver's part. */
+export async function migration(
+  context: Performing,
+  effect: EffectOf<'rehearse-migration'> | EffectOf<'back-up'> | EffectOf<'migrate'> | EffectOf<'revoke-migration'>,
+): Promise<Outcome<unknown>> {
+  const { ports, machine, target, signal } = context;
+  const port = machine.migration;
+  if (port === undefined) {
+    return refused(refusal('migration-unsupported', `The machine of ${target} has no driver that migrates.`));
+  }
+  const { subject, from, migrations } = effect;
+  const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
+  if (effect.kind === 'rehearse-migration') {
+    const begunMs = ports.clock.monotonicMs();
+    const passed = await port.rehearse({ ...change, plan: withRehearsalTime(change.plan, effect.explicit) }, signal);
+    return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
+  }
+  const { id, epoch, keepsSchema } = effect;
+  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation };
+  if (effect.kind === 'back-up') return port.backUp(grant, signal);
+  if (effect.kind === 'migrate') return port.run(grant, signal);
+  const end = await port.revoke(grant);
+  if (end.kind === 'unknown') return refused(refusal('evidence-unknown', end.because));
+  return ok(end.kind === 'seen' ? end.value : null);
+}
+
+/** The plan of a migration has the stores of the backup before it, but need not accept its schema. */
+export const accepting = (plan: Plan, schemas: readonly string[] | undefined): Plan =>
+  plan.state === null || schemas === undefined
+    ? plan
+    : { ...plan, state: { ...plan.state, accepts: [...plan.state.accepts, ...schemas] } };

@@ -1,0 +1,350 @@
+import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isStaticPlan, type Plan, startKindOf, withRehearsalTime } from '@idunn/release';
+import { standsAlone } from '../../decisions/checks/strategy.ts';
+import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
+import type { ChannelPort } from '../../ports/channel-port.ts';
+import { rethrowSilence } from '../../ports/machine-link.ts';
+import { Journal } from '../journal.ts';
+import { erase } from '../removal/erase.ts';
+import { share } from '../rollout/rollout-ports.ts';
+import { eraseSites, performSite } from '../site/perform-site.ts';
+import { isGuarded, type StateQuestions } from '../state/state-questions.ts';
+import { startCompanion } from './companions.ts';
+import { emptyRoute } from './empty-route.ts';
+import { compareContracts } from './perform-contracts.ts';
+import { awaitRequests, holdRoute } from './perform-hold.ts';
+import { confirm, lease, speak } from './perform-lease.ts';
+import { accepting, migration, readState } from './perform-migration.ts';
+import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
+
+/** Lines of a dead candidate's log that come with its refusal. */
+const LAST_LINES = 20;
+
+/**
+ * Carries out one effect. A port that throws has failed in a way of its own; its words are kept, nothing is inferred.
+ */
+export async function perform(context: Performing, effect: Effect, states?: StateQuestions): Promise<Outcome<unknown>> {
+  try {
+    const gone = states !== undefined && isGuarded(effect) ? await states.before(context.target, effect) : null;
+    if (gone !== null) return refused(gone);
+    if (effect.kind !== 'replace-state' || states === undefined) return await carryOut(context, effect);
+    return await replaceKnownState(context, effect, states);
+  } catch (fault) {
+    rethrowSilence(fault);
+    const said = fault instanceof Error ? fault.message : String(fault);
+    return refused(refusal('driver-fault', `${effect.kind}: ${said}`));
+  }
+}
+
+async function carryOut(context: Performing, effect: Effect): Promise<Outcome<unknown>> {
+  const { ports, machine, target, signal, progress } = context;
+  switch (effect.kind) {
+    case 'plan': {
+      const { ref, retained, choices } = effect;
+      const again =
+        retained === undefined ? {} : { retained: { ...retained, plan: await anyPlanOf(context, retained) } };
+      const asked = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
+      const order = { ...asked, ...again };
+      const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
+      if (!planned.ok || effect.running === undefined || isStaticPlan(planned.value.plan)) return planned;
+      const changed = await machine.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
+      return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;
+    }
+    case 'materialize': {
+      const staged = await machine.release.materialize(await anyPlanOf(context, effect), signal, progress);
+      return staged.ok ? ok({ stage: staged.value.stage, fetchMs: staged.value.fetchMs }) : staged;
+    }
+    case 'seal': {
+      const sealed = await machine.release.seal(await anyPlanOf(context, effect), signal, progress);
+      if (!sealed.ok) return sealed;
+      const { stepsMs, ...release } = sealed.value;
+      return ok({ release, stepsMs });
+    }
+    case 'check-release':
+      return (await machine.release.check?.(effect.release, effect.added, signal)) ?? unfit(effect);
+    case 'compare-contracts':
+      return compareContracts(context, effect);
+    case 'rehearse':
+      return rehearse(context, effect);
+    case 'read-state':
+      return readState(context, effect);
+    case 'rehearse-migration':
+    case 'back-up':
+    case 'migrate':
+    case 'revoke-migration':
+      return migration(context, effect);
+    case 'verify-backup':
+    case 'replace-state':
+      return restore(context, effect);
+    case 'start-companion':
+      return startCompanion(context, effect, await planOf(context, effect.subject));
+    case 'stop-companions':
+      return (
+        (await machine.workload.stopCompanions?.(effect.activation, effect.names, effect.graceMs)) ?? ok('stopped')
+      );
+    case 'stage-route': {
+      const { route } = await planOf(context, effect);
+      return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);
+    }
+    case 'hold-route':
+      return holdRoute(context, effect);
+    case 'await-requests':
+      return awaitRequests(context, effect);
+    case 'share':
+      return share(ports, effect);
+    case 'release-route':
+      return ports.route.release(effect.route);
+    case 'publish-route':
+      return ports.route.publish(effect.staged);
+    case 'observe-route':
+      return seenOr(await ports.route.observe(effect.route, effect.path, effect.host), {
+        incarnation: null,
+        status: null,
+        body: null,
+      });
+    case 'in-flight': {
+      const open = await ports.route.open(effect.route, effect.incarnation);
+      return open.kind === 'absent' ? ok(0) : seenOr(open, null);
+    }
+    case 'open-requests': {
+      const { route, incarnation, withinMs } = effect;
+      const open = await (ports.route.drain?.(route, incarnation, withinMs) ?? ports.route.open(route, incarnation));
+      return open.kind === 'absent' ? ok(0) : seenOr(open, null);
+    }
+    case 'empty-route': {
+      const { route } = await planOf(context, effect);
+      return route === null ? unfit(effect) : emptyRoute(ports.route, target, route);
+    }
+    case 'retire-spare': {
+      const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
+      return spare === null ? ok('retired') : handle(context, { kind: 'retire', activation: spare.activation });
+    }
+    case 'read-freeze': {
+      const plan = effect.plan === null ? null : await context.library.anyPlan(effect.plan);
+      return ok(await ports.freeze.read(target, plan?.steward ?? null));
+    }
+    case 'announce': {
+      const { plan, release } = effect;
+      return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release });
+    }
+    case 'order-replica':
+      return ports.replicas?.order(effect.transaction, effect.replica, effect.order) ?? unfit(effect);
+    case 'erase': {
+      const sites = effect.part === 'files' ? await eraseSites(context) : null;
+      return sites?.ok === false ? sites : erase(context, effect);
+    }
+    case 'install-site':
+    case 'check-site':
+    case 'flip-site':
+    case 'serve-site':
+    case 'withdraw-site':
+    case 'prune-site':
+      return performSite(context, effect);
+    case 'confirm':
+      return confirm(context, effect);
+    case 'autopsy':
+      return ok(await autopsy(context, effect));
+    case 'publish-expected':
+    case 'publish-activation':
+    case 'demote':
+    case 'withdraw-expected':
+      return inform(context, effect);
+    case 'mint':
+    case 'start':
+    case 'observe-process':
+    case 'end-process':
+    case 'retire':
+      return handle(context, effect);
+    case 'open-channel':
+    case 'echo':
+    case 'relinquish':
+    case 'withdraw':
+    case 'grant':
+      return speak(context, effect);
+    case 'mark-state':
+      return machine.lease.mark?.(effect.state, effect.marking) ?? ok(null);
+    case 'prepare-lease':
+    case 'adopt-lease':
+    case 'write-claim':
+    case 'write-nonce':
+    case 'swap':
+      return lease(context, effect);
+  }
+}
+
+/** The observer's part: what is published about an incarnation. */
+async function inform(
+  { ports, library, target }: Performing,
+  effect:
+    | EffectOf<'publish-expected'>
+    | EffectOf<'publish-activation'>
+    | EffectOf<'demote'>
+    | EffectOf<'withdraw-expected'>,
+): Promise<Outcome<unknown>> {
+  const observer = ports.observerFor(target);
+  switch (effect.kind) {
+    case 'publish-expected': {
+      const incarnation = await library.incarnation(effect.subject.incarnation);
+      if (incarnation === null) throw new Error('the incarnation is not recorded');
+      return observer.publishExpected(effect.subject.incarnation, incarnation.expected);
+    }
+    case 'publish-activation':
+      return observer.publishActivation(effect.document, effect.observed);
+    case 'demote':
+      return observer.demote(effect.incarnation, effect.activation);
+    case 'withdraw-expected':
+      return observer.withdraw(effect.incarnation);
+  }
+}
+
+/** The workload driver's part. */
+async function handle(
+  context: Performing,
+  effect:
+    | EffectOf<'mint'>
+    | EffectOf<'start'>
+    | EffectOf<'observe-process'>
+    | EffectOf<'end-process'>
+    | EffectOf<'retire'>,
+): Promise<Outcome<unknown>> {
+  const { machine, library, target } = context;
+  const { workload } = machine;
+  switch (effect.kind) {
+    case 'mint': {
+      const { subject, activation } = effect;
+      const plan = await planOf(context, subject);
+      const incarnation = await library.incarnation(subject.incarnation);
+      if (incarnation === null) throw new Error('the incarnation is not recorded');
+      return workload.mint({
+        requestId: activation,
+        activation,
+        incarnation: subject.incarnation,
+        expected: incarnation.expected,
+        launch: plan.launch,
+        state: plan.state,
+        health: plan.health,
+        start: startKindOf(plan),
+        ...(effect.ahead === true ? { ahead: true } : {}),
+        takenPorts: plan.launch.endpoint === null ? [] : await takenPortsFor(context, plan),
+      });
+    }
+    case 'start': {
+      const { subject, document } = effect;
+      const plan = await planOf(context, subject);
+      const request = {
+        requestId: document.activation,
+        target,
+        activation: document,
+        release: subject.release,
+        launch: plan.launch,
+        state: plan.state,
+        start: startKindOf(plan),
+      };
+      const started = await workload.start(request);
+      if (started.ok) workload.watch(started.value);
+      return started;
+    }
+    case 'observe-process':
+      return seenOr(await workload.observe(effect.handle, effect.release), null);
+    case 'end-process': {
+      const found = effect.handle === null ? await workload.find(target, effect.activation) : null;
+      if (found?.kind === 'absent') return ok({ kind: 'gone', proof: 'tree-empty', forced: false });
+      if (found?.kind === 'unknown') {
+        const isParentGone = (await workload.isParentGone?.(target, effect.activation)) === true;
+        return ok(isParentGone ? { kind: 'parent-gone' } : { kind: 'unknown', because: found.because });
+      }
+      const known = effect.handle ?? found?.value;
+      if (known === undefined) throw new Error('a process without a handle cannot be stopped');
+      return ok(await workload.stop(known, effect.graceMs));
+    }
+    case 'retire':
+      await machine.channel.close(effect.activation);
+      await workload.retire(target, effect.activation);
+      return ok('retired');
+  }
+}
+
+/** A private run on a copy of the state; all of its time is the program's. */
+async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
+  const { ports, machine, target, signal } = context;
+  const { subject } = effect;
+  const { launch, state, health, rehearsal } = withRehearsalTime(await planOf(context, subject), effect.explicit);
+  if (state === null || rehearsal === null) return unfit(effect);
+  const begunMs = ports.clock.monotonicMs();
+  const { release } = subject;
+  const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
+  const passed = await machine.workload.rehearse(request, signal);
+  if (!passed.ok) return passed;
+  return ok({ ...(passed.value === 'passed' ? {} : passed.value), tookMs: ports.clock.monotonicMs() - begunMs });
+}
+
+async function restore(
+  context: Performing,
+  effect: EffectOf<'verify-backup'> | EffectOf<'replace-state'>,
+): Promise<Outcome<unknown>> {
+  const { machine, target, signal } = context;
+  if (machine.restore === undefined) {
+    return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
+  }
+  const plan = accepting(await planOf(context, effect), effect.undoes);
+  if (effect.kind === 'replace-state') return machine.restore.replace({ ...effect.request, plan }, signal);
+  const request = { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true };
+  const verified = await machine.restore.verify(request, signal);
+  // On a new machine nothing has made the root. Only an operator's restore may, because it does not begin empty.
+  if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
+  const made = await machine.lease.mark?.(plan.state, 'anew');
+  return made?.ok === false ? made : verified;
+}
+
+/** The disk may also go while the backup is unpacked. Then the restore is repeated when it is back. */
+async function replaceKnownState(
+  context: Performing,
+  effect: EffectOf<'replace-state'>,
+  states: StateQuestions,
+): Promise<Outcome<unknown>> {
+  const { state } = await planOf(context, effect);
+  const gone = await states.beforeUndo(context.target, state);
+  if (gone !== null) return refused(gone);
+  const replaced = await restore(context, effect);
+  const went = await states.beforeUndo(context.target, state);
+  return went === null ? replaced : refused(went);
+}
+
+async function autopsy(
+  { machine, target }: Performing,
+  { activation, word, process }: EffectOf<'autopsy'>,
+): Promise<EffectResult<'autopsy'>> {
+  return {
+    exit: process !== undefined ? null : await machine.workload.lastExit(activation),
+    log: await machine.workload.logTail(target, activation, LAST_LINES, process),
+    presence: lastPresence(machine.channel, activation) ?? relayed(word),
+    reading: (await machine.channel.lastReading?.(activation)) ?? null,
+  };
+}
+
+function lastPresence(channel: ChannelPort, activation: string): Json {
+  const read = channel.presence(activation);
+  if (read.kind !== 'seen') return null;
+  const { state, epoch, detail, pid } = read.value.presence;
+  return { state, epoch, detail, pid };
+}
+
+const relayed = (word: EffectOf<'autopsy'>['word']): Json =>
+  word === null || word.present === null ? null : { state: word.present.state, epoch: word.present.epoch };
+
+const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
+  if (evidence.kind === 'seen') return ok(evidence.value);
+  return evidence.kind === 'absent' ? ok(otherwise) : refused(refusal('evidence-unknown', evidence.because));
+};
+
+/**
+ * Where one is stopped before the next starts, its port is free again. But an operator's proxy sends to whoever
+ * listens on its member's port, so a launch there would serve before it is proven (I3).
+ */
+async function takenPortsFor({ ports, target, takenPorts }: Performing, plan: Plan): Promise<readonly number[]> {
+  if (!standsAlone(plan)) return takenPorts(null);
+  if (plan.route?.proxy === undefined) return takenPorts(target);
+  const served = await ports.route.read(plan.route.name);
+  if (served.kind !== 'seen' || served.value.amiss !== undefined) return takenPorts(null);
+  return [...takenPorts(target), ...served.value.members.map(({ backend }) => backend.port)];
+}

@@ -1,0 +1,108 @@
+import { moment } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import { isTakeOff } from '../../decisions/life/take-off.ts';
+import type { DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
+import { capabilitiesFor } from '../../ports/capabilities.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
+import type { RunReadings, TransactionRun } from '../actor/transaction-run.ts';
+import { type EngineCore, readOn } from '../core.ts';
+import { readRollout } from '../rollout/rollout-ports.ts';
+import { readSite } from '../site/read-site.ts';
+import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
+import { planAtHand } from './readings.ts';
+
+/** How long a reading before the handover counts as fresh. */
+const FRESH_MS = 100;
+
+/** The evidence for one decision. Only stale readings are taken again. */
+export async function gather(
+  core: EngineCore,
+  run: TransactionRun,
+  target: TargetRecord,
+  firstWrites: Marks['firstWrites'],
+  restartWaits: boolean,
+  runs: ReadonlyMap<string, TransactionRun>,
+): Promise<DeployEvidence> {
+  const { plans, incarnations } =
+    core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
+  const plan = planAtHand(run, plans);
+  const context = core.reader;
+  const asked = core.graph?.evidence(run.tx, plan) ?? null;
+  const graph = asked === null ? {} : { graph: await asked };
+  const judging = core.trust?.evidence(run.tx) ?? null;
+  const trust = judging === null ? null : await judging;
+  const hearing = core.machines?.of(target.target);
+  const machine = hearing?.evidence;
+  const kept = hearing?.isHeard === false ? NOTHING_READ : freshReadings(core, run, plan);
+  const readings = kept ?? (await readNow(core, run, target, plan));
+  const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
+  const { phase } = run.tx.state;
+  const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping');
+  const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target) : undefined;
+  const site = readSite(core, run, target);
+  const ofSite = site === null ? null : await site;
+  const staged = readRollout(core, run.tx, target.queue, restartWaits);
+  const rollout = staged === null ? null : { rollout: await staged };
+  // A restart has no plan of its own while it is planned.
+  const duty = run.tx.request.kind === 'restart' ? onDuty(target) : null;
+  const contract = (plan ?? (duty && plans[duty.plan]))?.state;
+  const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
+  const slots = words(context, run, target, readings);
+  run.hear(slots);
+  const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
+  const isPlanning = phase === 'planned' && run.tx.request.kind === 'up';
+  return {
+    ...readings,
+    ...stop,
+    ...(replicas === undefined ? {} : { replicas }),
+    ...ofSite,
+    ...rollout,
+    ...graph,
+    ...state,
+    ...(trust === null ? null : { trust }),
+    ...(beside !== undefined && isTakeOff(beside.tx) ? { isTakingOff: true } : null),
+    ...(machine === undefined ? null : { machine }),
+    ...(isPlanning ? { boundTo: core.machines?.boundTo(target, plan?.machine) } : null),
+    now: moment(core.ports.clock),
+    capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
+    home: core.ports.home?.standing(target.target),
+    barred: core.releases?.book.barred,
+    fresh: core.fresh(),
+    target,
+    plans,
+    incarnations,
+    answers: run.effects.answers,
+    marks: run.marks(firstWrites),
+    running: run.effects.running,
+    slots,
+  };
+}
+
+/** Whoever leaves was served by the same driver as whoever comes, because planning refuses a change. */
+const routeAtHand = (plan: Plan | null, plans: DeployEvidence['plans']): Plan['route'] =>
+  plan?.route ?? Object.values(plans).find(({ route }) => route !== null)?.route ?? null;
+
+/** The readings that the run still keeps. Before the handover they also expire after `FRESH_MS`. */
+function freshReadings(core: EngineCore, run: TransactionRun, plan: Plan | null): RunReadings | null {
+  const { reads, each } = readingsOf(run.tx, plan);
+  // Before there is a plan nothing is decided by what stands.
+  if (reads.length === 0 || (run.tx.state.phase === 'planned' && plan === null)) return NOTHING_READ;
+  return each && core.ports.clock.monotonicMs() - run.readAtMs > FRESH_MS ? null : run.readings;
+}
+
+async function readNow(
+  core: EngineCore,
+  run: TransactionRun,
+  target: TargetRecord,
+  plan: Plan | null,
+): Promise<RunReadings> {
+  const atMs = core.ports.clock.monotonicMs();
+  const { readingsDropped } = run;
+  const { reads } = readingsOf(run.tx, plan);
+  const readings = await readOn(core, target.target, () => read(core.reader, run, target, plan, reads));
+  if (readingsDropped === run.readingsDropped) {
+    run.readings = readings;
+    run.readAtMs = atMs;
+  }
+  return readings;
+}

@@ -1,0 +1,83 @@
+import type { Plan } from '@idunn/release';
+import { plannedSite } from '../../decisions/site/site-steps.ts';
+import type { Effect, EffectAnswer, EffectResult } from '../../decisions/steps/effects.ts';
+import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
+import type { SwapAnswer } from '../../ports/lease-port.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { TransactionRun } from '../actor/transaction-run.ts';
+import { launchIn, readingsOf } from './read-evidence.ts';
+
+/**
+ * Whether the next phase wants what was not read for the one before. The readings of `warming` are those that the
+ * intent rests on; the handover goes on with them.
+ */
+export function wantsMore(before: TransactionRecord, next: TransactionRecord): boolean {
+  if (before.migration !== next.migration) return true;
+  if (before.state.phase === next.state.phase) return mayRunNow(before, next);
+  // Something went wrong.
+  if (next.state.phase === 'aborting' || next.state.phase === 'returning') return true;
+  // Where the incumbent is stopped first, the intent rests on what is read here.
+  if (next.state.phase === 'activation-issued' || next.state.phase === 'expected-published') return true;
+  const { reads } = readingsOf(before, null);
+  return readingsOf(next, null).reads.some((reading) => !reads.includes(reading));
+}
+
+/** Nothing ran under an id that was only issued, and it was not looked for. */
+const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean =>
+  launchIn(before)?.step === 'issued' && launchIn(next)?.step === 'minted';
+
+/** The plan of the state, or in `planned` the one that was just compiled. */
+export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
+  const { state } = run.tx;
+  if (state.phase === 'planned' && state.plan === undefined) {
+    if (plannedSite(run.effects.answers) !== null) return null;
+    const answer = run.effects.answers['plan'];
+    return answer?.outcome.ok === true ? (answer.outcome.value as EffectResult<'plan'>).plan : null;
+  }
+  if ('plan' in state) return plans[state.plan] ?? null;
+  if ('passage' in state && state.passage !== null) return plans[state.passage.successor.subject.plan] ?? null;
+  if (state.phase === 'returning') return plans[state.candidate.subject.plan] ?? null;
+  if ('subject' in state && state.subject !== null) return plans[state.subject.plan] ?? null;
+  return null;
+}
+
+const QUIET: ReadonlySet<Effect['kind']> = new Set([
+  'hold-route',
+  'await-requests',
+  'share',
+  'relinquish',
+  'grant',
+  'observe-route',
+  'stage-route',
+  'open-channel',
+  'write-nonce',
+  'echo',
+  'write-claim',
+  'announce',
+  'confirm',
+  'publish-activation',
+  'observe-process',
+  'in-flight',
+  'start-companion',
+]);
+
+/** Whether an effect has made the readings stale. A refused or uncertain effect may still have happened. */
+export function changesTheWorld(effect: Effect, { outcome }: Pick<EffectAnswer, 'outcome'>): boolean {
+  if (!outcome.ok) return true;
+  if (effect.kind === 'swap') return (outcome.value as SwapAnswer).kind !== 'swapped';
+  // Nothing older can be published any more: only what is read from now on says whether it was.
+  if (effect.kind === 'stage-route' && effect.members.length === 0) return true;
+  return !QUIET.has(effect.kind);
+}
+
+/** Our own committed move is what the rows read; they are read again by themselves before the fence clears. */
+export function moveInReadings(run: TransactionRun, effect: Extract<Effect, { kind: 'swap' }>): void {
+  const readings = run.readings;
+  if (readings === null || readings.rows.kind !== 'seen') return run.dropReadings();
+  const { to } = effect.move;
+  const rows = Object.entries(readings.rows.value).map(([store, row]) => [
+    store,
+    { ...row, ...to, release: effect.release, stateSchema: effect.stateSchema },
+  ]);
+  run.readings = { ...readings, rows: { kind: 'seen', value: Object.fromEntries(rows) } };
+}

@@ -1,0 +1,56 @@
+import type { ExternalProbe } from '@idunn/release';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
+
+/** How long a good answer counts at a gate. */
+const GOOD_MS = 2_000;
+/** An address is probed at most this often. */
+const AGAIN_MS = 400;
+const KEPT_LIMIT = 1_024;
+
+interface Answer {
+  /** `null`: it is healthy. */
+  readonly why: string | null;
+  readonly atMs: number;
+}
+
+/** Probes providers outside the fleet, only while somebody asks, and each address once at a time. */
+export class ExternalProbes {
+  readonly #ports: Pick<FleetPorts, 'clock' | 'probe'>;
+  readonly #answers = new Map<string, Answer>();
+  readonly #running = new Map<string, Promise<string | null>>();
+
+  constructor(ports: Pick<FleetPorts, 'clock' | 'probe'>) {
+    this.#ports = ports;
+  }
+
+  /** Why the provider is not healthy, by a fresh answer; `null` if it is. */
+  async ask(probe: ExternalProbe): Promise<string | null> {
+    const key = JSON.stringify(probe);
+    const known = this.#answers.get(key);
+    if (known !== undefined && this.#ageOf(known) < AGAIN_MS) return known.why;
+    const running = this.#running.get(key) ?? this.#run(key, probe).finally(() => this.#running.delete(key));
+    this.#running.set(key, running);
+    return running;
+  }
+
+  /** The same without a wait, so that no actor stands still for a silent host. `onAnswer` says when to look again. */
+  peek(probe: ExternalProbe, onAnswer: () => void): string | null {
+    const known = this.#answers.get(JSON.stringify(probe));
+    const last = known?.why ?? null;
+    const ageMs = this.#ageOf(known);
+    if (ageMs >= AGAIN_MS) void this.ask(probe).then(onAnswer);
+    return last ?? (ageMs < GOOD_MS ? null : 'its probe has not answered yet');
+  }
+
+  #ageOf(known: Answer | undefined): number {
+    return this.#ports.clock.monotonicMs() - (known?.atMs ?? -Infinity);
+  }
+
+  async #run(key: string, probe: ExternalProbe): Promise<string | null> {
+    const { clock } = this.#ports;
+    const why = await (this.#ports.probe?.(probe).catch(String) ?? 'this engine cannot probe');
+    if (this.#answers.size >= KEPT_LIMIT) this.#answers.clear();
+    this.#answers.set(key, { why, atMs: clock.monotonicMs() });
+    return why;
+  }
+}

@@ -1,0 +1,161 @@
+import type { Digest } from '@idunn/kernel';
+import { Neighbours, shortfall } from '@idunn/readiness';
+import { nodeOf, type Plan, type PlannedDependency } from '@idunn/release';
+import { bringsRelease } from '../../decisions/checks/graph.ts';
+import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
+import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
+import { onDuty } from '../../records/target.ts';
+import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { EngineCore } from '../core.ts';
+import { inSlices } from '../in-slices.ts';
+import type { ReplicaBook } from '../replicas/replica-coordinator.ts';
+import { ExternalProbes } from './external-probes.ts';
+
+/** Reads other targets for the gates of a transaction, and wakes it when one of those changes. */
+export class GraphBook {
+  readonly #core: EngineCore;
+  readonly #actors: ReadonlyMap<string, TargetActor>;
+  readonly #replicas: ReplicaBook;
+  readonly #probes: ExternalProbes;
+  readonly #neighbours = new Neighbours();
+  #indexing: Promise<void> | null = null;
+  /** By target: who has read it, and how it stood then. */
+  readonly #watched = new Map<string, { readonly mark: string; readonly readers: Set<string> }>();
+
+  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>, replicas: ReplicaBook) {
+    this.#core = core;
+    this.#replicas = replicas;
+    this.#actors = actors;
+    this.#probes = new ExternalProbes(core.ports);
+  }
+
+  /** `null` where the decision asks nothing of other targets. */
+  evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null {
+    const { phase } = tx.state;
+    const ends = phase === 'planned' && (tx.request.kind === 'down' || tx.request.kind === 'remove');
+    const comes = plan !== null && bringsRelease(tx) && (phase === 'planned' || phase === 'activation-issued');
+    const isAtGate =
+      tx.request.kind === 'continuity'
+        ? phase === 'activation-issued' && isAfterBoot(tx)
+        : phase === 'activation-issued' || phase === 'warming';
+    const needs = isAtGate ? (plan?.graph?.dependencies ?? []) : [];
+    return ends || comes || needs.length > 0 ? this.#gather(tx.target, needs, comes ? plan : null, ends) : null;
+  }
+
+  async #gather(reader: string, needs: readonly PlannedDependency[], coming: Plan | null, ends: boolean) {
+    if (ends || coming !== null) await this.#index();
+    if (coming !== null) this.#neighbours.add(nodeOf(coming));
+    const dependents = ends ? this.#neighbours.dependentsOf(reader) : [];
+    const names = coming === null ? dependents : this.#neighbours.of(nodeOf(coming));
+    for (const name of [...names, ...needs.flatMap(({ provider }) => provider ?? [])]) this.#watch(name, reader);
+    const neighbours = (await Promise.all(names.map((name) => this.#releases(name)))).flat();
+    const wake = (): void => this.#actors.get(reader)?.wake();
+    const waited = needs.filter(({ kind }) => kind !== 'optional');
+    const providers = await Promise.all(waited.map(async (one) => [one.capability, await this.whyNotReady(one, wake)]));
+    return { neighbours, providers: Object.fromEntries(providers) as GraphEvidence['providers'] };
+  }
+
+  /** Why a dependency is not met now, its provider first; `null` if it is. With `wake`, no probe is awaited. */
+  async whyNotReady(need: PlannedDependency, wake?: () => void): Promise<string | null> {
+    const { provider, probe, address } = need;
+    if (probe !== undefined) {
+      const why = wake === undefined ? await this.#probes.ask(probe) : this.#probes.peek(probe, wake);
+      return why === null ? null : `${address?.host}:${address?.port} is not seen healthy: ${why}`;
+    }
+    if (provider === null) return 'no target provides it';
+    const releases = await this.#releases(provider);
+    const admitted = this.#actors.get(provider)?.record?.value.admitted ?? null;
+    const plan = admitted === null ? null : await this.#core.library.plan(admitted.plan);
+    const lack = plan === null ? null : shortfall(nodeOf(plan), need);
+    if (lack !== null) return `${provider} ${lack}`;
+    const next = releases.find(({ node, stage }) => stage !== 'leaves' && shortfall(node, need) !== null);
+    if (next !== undefined) return `${provider} is deploying a release that ${shortfall(next.node, need)}`;
+    const why = this.#whyNotServing(provider);
+    return why === null ? null : `${provider} ${why}`;
+  }
+
+  #whyNotServing(target: string): string | null {
+    const record = this.#actors.get(target)?.record?.value;
+    if (record === undefined || onDuty(record) === null) {
+      return record?.down !== undefined && record.queue.length === 0 ? 'is down' : 'is not admitted';
+    }
+    const machine = unheard({ machine: this.#core.machines?.of(target)?.evidence });
+    if (machine !== null) return `is on ${awaitMachine(machine).what}`;
+    // The route passes a dead replica over, so one that is Ready is enough.
+    const whys = this.#replicas.actorsOf(target).map((actor) => this.#whyNotStanding(target, actor));
+    return whys.includes(null) ? null : (whys[0] ?? 'is not admitted');
+  }
+
+  #whyNotStanding(target: string, { standing: replica }: TargetActor): string | null {
+    if (replica === null) return 'has no admitted process that serves';
+    const word = this.#core.ports.observerFor(target).read(replica.incarnation);
+    if (word.kind === 'unknown') return `is not known to be Ready: ${word.because}`;
+    const { ready = null, present = null } = word.kind === 'seen' ? word.value : {};
+    const isReady = ready?.activation === replica.document.activation && present?.fresh === true;
+    return isReady ? null : 'is not Ready';
+  }
+
+  /** From the records, where a transaction stands at its gate before it decides anything. */
+  async #releases(target: string): Promise<readonly NeighbourRelease[]> {
+    const { journal, library } = this.#core;
+    const before = (await journal.read('target', target))?.value;
+    if (before === undefined) return [];
+    const found: (readonly [Digest, NeighbourRelease['stage']])[] = [];
+    const atWork = [...before.queue.slice(0, 1), ...before.draining];
+    for (const id of atWork) {
+      const tx = (await journal.read('transaction', id))?.value;
+      if (tx !== undefined && !tx.ended) found.push(...launchedBy(tx));
+    }
+    // A transaction may have been admitted between the two readings.
+    const now = atWork.length === 0 ? before : (await journal.read('target', target))?.value;
+    for (const replica of [now?.stranded, now?.admitted]) if (replica) found.push([replica.plan, 'runs']);
+    const releases: NeighbourRelease[] = [];
+    for (const [digest, stage] of found) {
+      const plan = await library.plan(digest);
+      if (plan !== null) releases.push({ node: nodeOf(plan), stage });
+    }
+    return releases;
+  }
+
+  /** Once for each engine. From then on every release is added at its own gate. */
+  #index(): Promise<void> {
+    const read = async (): Promise<void> => {
+      const all = await inSlices([...this.#actors.keys()], (target) => this.#releases(target));
+      for (const { node } of all.flat()) this.#neighbours.add(node);
+    };
+    this.#indexing ??= read().catch((fault: unknown) => {
+      this.#indexing = null;
+      throw fault;
+    });
+    return this.#indexing;
+  }
+
+  #markOf(target: string): string {
+    return `${this.#actors.get(target)?.record?.generation} ${this.#whyNotServing(target)}`;
+  }
+
+  #watch(target: string, reader: string): void {
+    this.turned(target);
+    const watch = this.#watched.get(target) ?? { mark: this.#markOf(target), readers: new Set() };
+    watch.readers.add(reader);
+    this.#watched.set(target, watch);
+  }
+
+  /** Wakes those that have read the target, if it has changed since. Two that wait for each other stay asleep. */
+  turned(target: string): void {
+    const watch = this.#watched.get(target);
+    if (watch === undefined || watch.mark === this.#markOf(target)) return;
+    this.#watched.delete(target);
+    for (const reader of watch.readers) this.#actors.get(reader)?.wake();
+  }
+}
+
+function launchedBy({ state }: TransactionRecord): readonly (readonly [Digest, NeighbourRelease['stage']])[] {
+  if (state.phase === 'activation-issued') return [[state.subject.plan, 'starts']];
+  if (state.phase === 'draining') return state.leaving.map(({ plan }) => [plan, 'leaves']);
+  if (state.phase === 'returning') return [[state.candidate.subject.plan, 'leaves']];
+  if (state.phase === 'aborting') return state.gone || state.subject === null ? [] : [[state.subject.plan, 'leaves']];
+  if ('passage' in state) return [[state.passage.successor.subject.plan, 'runs']];
+  return 'launch' in state ? [[state.subject.plan, 'runs']] : [];
+}

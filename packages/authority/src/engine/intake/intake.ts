@@ -1,0 +1,294 @@
+import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { chooseRelease } from '../../decisions/checks/way-back.ts';
+import { whyNotHome } from '../../decisions/region/home.ts';
+import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips.ts';
+import { targetOf } from '../../model/replica-name.ts';
+import type { EngineOptions, FleetPorts } from '../../ports/engine-ports.ts';
+import type { MoveRequest } from '../../records/move.ts';
+import type { OperationRecord } from '../../records/operation.ts';
+import { expectIn, type Preconditions, type WithPreconditions } from '../../records/preconditions.ts';
+import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../../records/receipts.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
+import { isInStages, newTransaction, type TransactionRecord } from '../../records/transaction.ts';
+import type { Command, OperationReceipt, Requester } from '../api.ts';
+import { type Journal, put, type Versioned } from '../journal.ts';
+import { guardsOf, whyChanged } from './preconditions.ts';
+
+/** Races with the engine's own progress that one intake sits out before it gives the command back. */
+export const INTAKE_ATTEMPTS = 32;
+/** This machine's only instance; others come with `region/`. */
+const INSTANCE = 'local';
+
+export interface IntakeContext {
+  readonly ports: FleetPorts;
+  readonly options: EngineOptions;
+  readonly journal: Journal;
+}
+
+export const blankTarget = (target: string, machine: string): TargetRecord => ({
+  schema: 'idunn.target/v1',
+  target,
+  instance: INSTANCE,
+  machine,
+  admitted: null,
+  stranded: null,
+  takenBy: null,
+  restart: null,
+  awaitedBy: null,
+  highestEpoch: 0,
+  queue: [],
+  draining: [],
+  retained: [],
+});
+
+/** One compare-and-swap writes receipt, desired state, queue and transaction, so that no command is lost or doubled. */
+export async function takeIn(context: IntakeContext, command: Command): Promise<Outcome<OperationReceipt>> {
+  const { ports, options, journal } = context;
+  const known = await journal.read('operation', command.operationId);
+  if (known !== null && (await journal.read('transaction', known.value.transaction)) === null) {
+    const reason = `${command.operationId} was run before ${known.value.target} was removed, and is not run again.`;
+    return refused(refusal('operation-unknown', reason));
+  }
+  if (known !== null) return repeated(known, { ...command, request: requestOf(command) });
+  for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    if (command.expect !== undefined) {
+      const answer = await answerIfChanged(journal, command.expect, { ...command, request: requestOf(command) });
+      if (answer !== null) return answer;
+    }
+    const held = await journal.read('target', command.target);
+    if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
+    // Where something is on duty, its transaction decides.
+    const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
+    const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
+    if (away !== null) return refused(away);
+    // What runs can be stopped without its binding.
+    if (!options.targets().includes(command.target) && (held === null || !endsTarget(command))) {
+      return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
+    }
+    const target = held?.value ?? blankTarget(command.target, ports.machineOf(targetOf(command.target)));
+    if (target.queue.length > Math.min(options.queueDepth?.() ?? QUEUE_LIMIT, QUEUE_LIMIT)) {
+      return refused(
+        refusal('queue-full', `${target.queue.length} commands are ahead of this one on ${command.target}.`),
+      );
+    }
+    // A removal deletes the queue with the target, so nothing may wait behind it (I12).
+    const last = target.queue.length === 0 ? null : await journal.read('transaction', target.queue.at(-1) ?? '');
+    if (last?.value.request.kind === 'remove') {
+      return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
+    }
+    const isOfProcess = OF_PROCESS.has(command.kind);
+    if (isOfProcess && servedSite(target) !== null)
+      return refused(hasNoProcess(command.target, `idunn ${command.kind}`));
+    const nothing = command.kind === 'restart' && onDuty(target) === null && target.move === undefined;
+    if (nothing && target.down !== undefined) {
+      const remedy = `Run idunn up ${command.target} to start it again.`;
+      return refused(refusal('nothing-to-restart', `${target.down.actor} took ${command.target} down.`, { remedy }));
+    }
+    if (nothing) return refused(refusal('nothing-to-restart', `Nothing of ${command.target} is admitted.`));
+    if (command.kind === 'scale' && (held === null || command.target === options.observerTarget)) {
+      const [code, why] =
+        held === null
+          ? (['nothing-to-scale', 'never ran'] as const)
+          : (['replicas-unsupported', 'is part of Idunn'] as const);
+      return refused(refusal(code, `${command.target} ${why}.`));
+    }
+    if (command.kind === 'scale' && ports.on(target.machine).link !== undefined) {
+      return refused(refusal('replicas-unsupported', `${command.target} is on another machine, ${target.machine}.`));
+    }
+    const receipts = await journal.read('receipts', command.target);
+    if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) return noReceipt(command.operationId);
+    const lost = command.kind === 'rollback' ? await whyNoWayBack(journal, target, command.to) : null;
+    if (lost !== null) return refused(lost);
+    const taken = await accept(context, command, target, { target: held, receipts });
+    if (taken !== 'conflict') return taken;
+    const meanwhile = await journal.read('operation', command.operationId);
+    if (meanwhile !== null) return repeated(meanwhile, { ...command, request: requestOf(command) });
+  }
+  return refused(refusal('intake-uncertain', `The command ${command.operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+export const noReceipt = (operationId: string): Outcome<never> =>
+  refused(refusal('operation-unknown', `${operationId} has no receipt any more, or never had one.`));
+
+/** `null` while the preconditions hold. `state-changed` says that the command never ran, so that is made sure first. */
+export async function answerIfChanged(
+  journal: Journal,
+  expect: Preconditions,
+  asked: Asked & { readonly operationId: string },
+): Promise<Outcome<OperationReceipt> | null> {
+  const why = await whyChanged(journal, expect, 'desired', targetOf(asked.target));
+  if (why === null) return null;
+  const known = await journal.read('operation', asked.operationId);
+  if (known !== null) return repeated(known, asked);
+  const receipts = await journal.read('receipts', asked.target);
+  const mayHaveRun = receipts !== null && isPastKeeping(receipts.value, asked.operationId);
+  return mayHaveRun ? noReceipt(asked.operationId) : refused(why);
+}
+
+/** The preconditions for an operation's record, and the generation that a commit which finds them leaves. */
+export function guardedBy(
+  { expect }: WithPreconditions,
+  writesDesired: boolean,
+): Pick<OperationRecord, 'expect' | 'result'> {
+  if (expect === undefined) return {};
+  return { expect, result: { generation: writesDesired ? expect.stateVersion + 1 : expect.generation } };
+}
+
+async function accept(
+  { ports, journal }: IntakeContext,
+  command: Command,
+  target: TargetRecord,
+  held: { readonly target: Versioned<TargetRecord> | null; readonly receipts: Versioned<ReceiptsRecord> | null },
+): Promise<Outcome<OperationReceipt> | 'conflict'> {
+  const now = moment(ports.clock);
+  const by = requesterIn(command);
+  const request = requestOf(command);
+  const tx = newTransaction({
+    id: ports.ids.fresh('tx'),
+    target: command.target,
+    instance: INSTANCE,
+    machine: target.machine,
+    operation: command.operationId,
+    ...by,
+    request,
+    intakeAt: now,
+  });
+  const writesDesired = command.kind === 'up' || command.kind === 'rollback' || endsTarget(command);
+  const operation: OperationRecord = {
+    schema: 'idunn.operation/v1',
+    operation: command.operationId,
+    target: command.target,
+    ...by,
+    request,
+    ...guardedBy(command, writesDesired),
+    transaction: tx.id,
+    ahead: await aheadOf(journal, target),
+    at: now,
+  };
+  const { next, dropped } = withReceipt(held.receipts?.value ?? noReceipts(command.target), command.operationId);
+  const queued = { ...target, queue: [...target.queue, tx.id] };
+  const mutations: Mutation[] = [
+    put('operation', command.operationId, operation, 'absent'),
+    put('target', command.target, queued, held.target?.generation ?? 'absent'),
+    put('transaction', tx.id, tx, 'absent'),
+    put('receipts', command.target, next, held.receipts?.generation ?? 'absent'),
+  ];
+  if (dropped !== null) mutations.push(put('operation', dropped, null));
+  if (writesDesired) {
+    mutations.push(
+      put('desired', command.target, {
+        schema: 'idunn.desired/v1',
+        target: command.target,
+        desired: endsTarget(command) ? 'down' : 'up',
+        ref: command.kind === 'up' ? command.ref : null,
+        operation: command.operationId,
+        ...by,
+        at: now,
+      }),
+    );
+  }
+  const body = { transaction: tx.id, operation: command.operationId, request, ...expectIn(command) };
+  const entry = askedEntry(by, { kind: 'command.accepted', subject: command.target, atMs: now.wallMs, body });
+  const result = await journal.commit(mutations, [entry], guardsOf(command, 'desired', command.target));
+  switch (result.kind) {
+    case 'committed':
+      return ok(receiptOf(operation, result.generations[0] ?? result.stateVersion, false));
+    case 'conflict':
+      return 'conflict';
+    case 'unknown':
+      return refused(refusal('intake-uncertain', result.because));
+  }
+}
+
+export const endsTarget = ({ kind }: { readonly kind: string }): boolean => kind === 'down' || kind === 'remove';
+
+const allowanceOf = ({ allowBreaking }: Extract<Command, { kind: 'up' | 'rollback' }>) =>
+  allowBreaking === undefined ? {} : { allowBreaking };
+
+function requestOf(
+  command: Command,
+): Exclude<TransactionRecord['request'], { kind: 'continuity' | 'replicate' } | MoveRequest> {
+  switch (command.kind) {
+    case 'up':
+      return {
+        kind: 'up',
+        ref: command.ref,
+        ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
+        ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
+        ...(command.noCache === undefined ? {} : { noCache: true }),
+        ...(command.newState === undefined ? {} : { newState: true }),
+        ...allowanceOf(command),
+      };
+    case 'rollback':
+      return { kind: 'rollback', to: command.to, ...allowanceOf(command) };
+    case 'takeover':
+      return { kind: 'takeover', confirm: command.confirm };
+    case 'restore':
+      return { kind: 'restore', file: command.file };
+    case 'restart':
+      return { kind: 'restart' };
+    case 'scale':
+      return { kind: 'scale', replicas: command.replicas };
+    case 'down':
+      return { kind: 'down' };
+    case 'remove':
+      return { kind: 'remove', deleteState: command.deleteState };
+  }
+}
+
+/**
+ * "The previous release" changes with every admission. Behind another deployment it has no fixed meaning: the second of
+ * two people who roll back at once would bring the bad release back.
+ */
+async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string | null): Promise<Refusal | null> {
+  const [head] = target.queue;
+  const rolling = head !== undefined && head === target.rollouts?.[0] ? await journal.read('transaction', head) : null;
+  // Queued, it would later undo the incumbent that an abort has just saved.
+  if (rolling !== null && isInStages(rolling.value)) {
+    const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the incumbent.`;
+    return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
+  }
+  for (const id of to === null ? target.queue : []) {
+    const kind = (await journal.read('transaction', id))?.value.request.kind;
+    if (kind !== 'up' && kind !== 'rollback') continue;
+    return refusal('rollback-ambiguous', `${id} may change which release of ${target.target} is the previous one.`);
+  }
+  const chosen = flipsOf(target).length === 0 ? chooseRelease(target, to) : chooseFlip(target, to);
+  return chosen.ok ? null : chosen.refusal;
+}
+
+async function aheadOf(journal: Journal, target: TargetRecord): Promise<OperationRecord['ahead']> {
+  const held = await Promise.all(target.queue.map((id) => journal.read('transaction', id)));
+  return held
+    .filter((one) => one !== null)
+    .map(({ value }) => ({ transaction: value.id, actor: value.actor, phase: value.state.phase }));
+}
+
+/** Whoever reaches a socket may repeat what was asked for there: their names tell, they do not part. */
+export const roleOf = (actor: string): string =>
+  actor.replace(/^(?:login|user):.*/, 'operator').replace(/^(socket:[^/]+).*/, '$1');
+
+type Asked = Requester & WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
+
+/** The first answer to a repeat of exactly this request by exactly this requester; anything else is a conflict. */
+export function repeated({ value, generation }: Versioned<OperationRecord>, asked: Asked): Outcome<OperationReceipt> {
+  const told = ({ request, target, actor, tenant, expect }: Asked): string =>
+    canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
+  if (told(asked) === told(value)) return ok(receiptOf(value, generation, true));
+  // A tenant learns no name of another's target.
+  const where = asked.tenant === value.tenant ? ` on ${value.target}` : '';
+  return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));
+}
+
+export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({
+  operationId: record.operation,
+  target: targetOf(record.target),
+  // A word about a rollout has a receipt of its own.
+  kind: record.request.kind as OperationReceipt['kind'],
+  transaction: record.transaction,
+  ahead: record.ahead as OperationReceipt['ahead'],
+  repeated: isRepeat,
+  stateVersion,
+  ...record.result,
+});

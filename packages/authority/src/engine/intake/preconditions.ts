@@ -1,0 +1,32 @@
+import { type BatchGuards, type Refusal, refusal } from '@idunn/kernel';
+import { type KindName, keyOf } from '../../records/kinds.ts';
+import type { Preconditions, WithPreconditions } from '../../records/preconditions.ts';
+import type { Journal } from '../journal.ts';
+
+/** What the commit that accepts a command must find. `kind` and `id` name the record whose generation was seen. */
+export function guardsOf({ expect }: WithPreconditions, kind: KindName, id: string): BatchGuards {
+  if (expect === undefined) return {};
+  const generation = expect.generation === 0 ? 'absent' : expect.generation;
+  return { atStateVersion: expect.stateVersion, requires: [{ key: keyOf(kind, id), generation }] };
+}
+
+/**
+ * Why the preconditions do not hold now. This reading only words the refusal: `guardsOf` in the commit decides. Look
+ * for the receipt after it, because the change may be this very command, sent twice at once.
+ */
+export async function whyChanged(
+  journal: Journal,
+  expect: Preconditions,
+  kind: KindName,
+  id: string,
+): Promise<Refusal | null> {
+  const [held, stateVersion] = await Promise.all([journal.read(kind, id), journal.stateVersion()]);
+  const generation = held?.generation ?? 0;
+  if (generation === expect.generation && stateVersion === expect.stateVersion) return null;
+  const what =
+    generation === expect.generation
+      ? `The state version is ${stateVersion}, not ${expect.stateVersion}`
+      : `The generation of ${id} is ${generation}, not ${expect.generation}`;
+  const detail = { expected: { ...expect }, found: { generation, stateVersion } };
+  return refusal('state-changed', `${what}. Nothing was done.`, { detail });
+}

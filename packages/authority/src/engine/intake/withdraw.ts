@@ -1,0 +1,110 @@
+import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { whyNotWithdrawn } from '../../decisions/operator/withdrawing.ts';
+import { conclude, resultAbout } from '../../decisions/steps/decision.ts';
+import { targetOf } from '../../model/replica-name.ts';
+import type { OperationRecord } from '../../records/operation.ts';
+import { expectIn } from '../../records/preconditions.ts';
+import { isPastKeeping, noReceipts, withReceipt } from '../../records/receipts.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { applyPersist } from '../actor/apply.ts';
+import type { OperationReceipt, TransactionResult, Withdrawal } from '../api.ts';
+import { put, type Versioned } from '../journal.ts';
+import {
+  answerIfChanged,
+  guardedBy,
+  INTAKE_ATTEMPTS,
+  type IntakeContext,
+  noReceipt,
+  receiptOf,
+  repeated,
+} from './intake.ts';
+import { guardsOf } from './preconditions.ts';
+
+export interface Withdrawn {
+  readonly receipt: OperationReceipt;
+  /** Whose record has the transaction: the target, or a replica of it. */
+  readonly target: string;
+  /** How a transaction ended that only waited in the queue; `null` for one at work, which ends by itself now. */
+  readonly ended: TransactionResult | null;
+}
+
+/**
+ * Cancels or expires a transaction. One compare-and-swap covers the receipt and the transaction, so the transaction
+ * cannot pass its fence in between (I12).
+ */
+export async function withdraw(context: IntakeContext, command: Withdrawal): Promise<Outcome<Withdrawn>> {
+  const { journal, ports } = context;
+  const { operationId, kind, transaction } = command;
+  const by = requesterIn(command);
+  const request = { kind, transaction } as const;
+  for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    const known = await journal.read('operation', operationId);
+    if (known !== null) {
+      const again = repeated(known, { ...command, target: known.value.target, request });
+      return again.ok ? ok({ receipt: again.value, target: known.value.target, ended: null }) : again;
+    }
+    const held = await journal.read('transaction', transaction);
+    if (held === null) return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
+    const { target } = held.value;
+    if (command.expect !== undefined) {
+      const answer = await answerIfChanged(journal, command.expect, { ...command, target, request });
+      if (answer !== null) return answer.ok ? ok({ receipt: answer.value, target, ended: null }) : answer;
+    }
+    const why = whyNotWithdrawn(held.value, kind);
+    if (why !== null) return refused(why);
+    const [receipts, record] = await Promise.all([journal.read('receipts', target), journal.read('target', target)]);
+    if (receipts !== null && isPastKeeping(receipts.value, operationId)) return noReceipt(operationId);
+    const now = moment(ports.clock);
+    const operation: OperationRecord = {
+      schema: 'idunn.operation/v1',
+      operation: operationId,
+      target,
+      ...by,
+      request,
+      ...guardedBy(command, false),
+      transaction,
+      ahead: [],
+      at: now,
+    };
+    const { next, dropped } = withReceipt(receipts?.value ?? noReceipts(target), operationId);
+    const waits = waiting(held.value, record, operation, now);
+    const withdrawn = waits?.tx ?? {
+      ...held.value,
+      withdrawal: { kind, operation: operationId, ...by, at: now },
+    };
+    const mutations: Mutation[] = [
+      put('operation', operationId, operation, 'absent'),
+      put('transaction', transaction, withdrawn, held.generation),
+      put('receipts', target, next, receipts?.generation ?? 'absent'),
+      ...(dropped === null ? [] : [put('operation', dropped, null)]),
+      ...(waits === null || record === null ? [] : [put('target', target, waits.target, record.generation)]),
+    ];
+    const body = { transaction, operation: operationId, request, ...expectIn(command) };
+    const accepted = askedEntry(by, { kind: 'command.accepted', subject: target, atMs: now.wallMs, body });
+    const guards = guardsOf(command, 'desired', targetOf(target));
+    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])], guards);
+    if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
+    if (result.kind === 'committed') {
+      const receipt = receiptOf(operation, result.generations[0] ?? result.stateVersion, false);
+      return ok({ receipt, target, ended: waits?.tx.result ?? null });
+    }
+  }
+  return refused(refusal('intake-uncertain', `The command ${operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+/** One that has not begun leaves the queue in the same commit; `null` for one at work. */
+function waiting(
+  tx: TransactionRecord,
+  record: Versioned<TargetRecord> | null,
+  asked: OperationRecord,
+  now: OperationRecord['at'],
+): ReturnType<typeof applyPersist> | null {
+  if (record === null || tx.state.phase !== 'queued' || record.value.queue[0] === tx.id) return null;
+  const { operation, actor, at } = asked;
+  const refusalOf = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
+  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(asked), at } };
+  const decision = conclude({ phase: 'complete' }, 'cancelled', resultAbout(record.value.admitted, refusalOf));
+  return applyPersist(withdrawn, record.value, decision, now);
+}

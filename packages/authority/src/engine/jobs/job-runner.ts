@@ -1,0 +1,138 @@
+import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import { type AskedRun, askRun } from '../../decisions/jobs/ask-run.ts';
+import { decideJobs, type JobHost } from '../../decisions/jobs/jobs.ts';
+import type { IncidentCode } from '../../model/incident-code.ts';
+import type { JobState, JobsRecord } from '../../records/jobs.ts';
+import type { Admitted, TargetRecord } from '../../records/target.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { EngineCore } from '../core.ts';
+import { put, type Versioned } from '../journal.ts';
+import { JobProcesses } from './job-processes.ts';
+
+/** Wait after the store could not be read or written. */
+const PAUSE_MS = 1_000;
+
+/** Follows `decideJobs` for one target, beside its actor: no transaction waits for a job. Only its record survives. */
+export class JobRunner {
+  readonly #core: EngineCore;
+  readonly #actor: TargetActor;
+  readonly #processes: JobProcesses;
+  /** `stale`: it is to be read again. */
+  #record: Versioned<JobsRecord> | null | 'stale' = 'stale';
+  #work: Promise<unknown> = Promise.resolve();
+  #isAwake = false;
+  #cancelTimer: (() => void) | null = null;
+
+  constructor(core: EngineCore, actor: TargetActor) {
+    this.#core = core;
+    this.#actor = actor;
+    this.#processes = new JobProcesses(core, actor, () => this.wake());
+  }
+
+  /** `reread`: the target's records may have been removed. */
+  wake(reread = false): void {
+    if (reread) void this.#inTurn(() => Promise.resolve((this.#record = 'stale')));
+    else if (this.#isAwake) return;
+    this.#isAwake = true;
+    this.#inTurn(() => {
+      this.#isAwake = false;
+      return this.#turn();
+    }).catch((fault: unknown) => {
+      this.#core.fault(fault, this.#actor.target);
+      this.#wakeIn(PAUSE_MS);
+    });
+  }
+
+  ask(request: AskedRun): Promise<Outcome<string>> {
+    return this.#inTurn(async () => {
+      await this.#turn();
+      const isAdmitted = (this.#actor.record?.value.admitted ?? null) !== null;
+      const asked = askRun(await this.#states(), isAdmitted, request, moment(this.#core.ports.clock));
+      if (!asked.ok) return asked;
+      await this.#persist(asked.value.states, asked.value.history);
+      return ok(request.run.run);
+    }).finally(() => this.wake());
+  }
+
+  /** What runs goes on, and the next engine takes it up. */
+  async stop(): Promise<void> {
+    this.#cancelTimer?.();
+    this.#processes.stop();
+    await this.#work;
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#work.then(work);
+    this.#work = done.catch(() => undefined);
+    return done;
+  }
+
+  async #turn(): Promise<void> {
+    const { ports, library, incidents, releases, machines } = this.#core;
+    const { target } = this.#actor;
+    while (!this.#core.stopped) {
+      const machine = machines?.of(target)?.evidence;
+      // No run begins, ends or is stopped in a silence. The runner is woken when the machine is back.
+      if (machine !== undefined && machine.standing !== 'attached' && machine.standing !== 'destroyed') return;
+      const states = await this.#states();
+      const ends = await this.#processes.follow(states, machine);
+      const admitted = this.#actor.standing;
+      const plan = admitted === null ? null : await library.plan(admitted.plan);
+      const host =
+        admitted === null || plan === null ? null : hostOf(admitted, plan, this.#actor.record?.value.arrival);
+      const now = moment(ports.clock);
+      const decision = decideJobs({ target, now, freshRun: ports.ids.fresh('run'), states, host, ends });
+      if (decision.kind === 'rest') {
+        incidents.report(target, this.#causes(states), 'jobs');
+        return this.#wakeIn(decision.wakeInMs);
+      }
+      const { starts } = decision;
+      // The plan was awaited, and the build may have been revoked meanwhile.
+      if (starts !== null && admitted !== this.#actor.standing) continue;
+      const required = starts === null || admitted === null ? undefined : releases?.book.required(admitted.build);
+      await this.#persist(decision.states, decision.history, required === undefined ? [] : [required]);
+      const running = decision.states.find(({ job }) => job === starts?.id)?.running;
+      if (starts && running && admitted && plan) this.#processes.start(starts, running, admitted, plan);
+    }
+  }
+
+  /** A target that is down has no failing job: nothing could mend it. */
+  #causes(states: readonly JobState[]): ReadonlyMap<IncidentCode, string> {
+    const isUp = (this.#actor.record?.value.admitted ?? null) !== null;
+    const failures = isUp ? states.flatMap(({ failure }) => failure ?? []) : [];
+    return new Map(failures.length === 0 ? [] : [['job-failed', failures.join('; ')]]);
+  }
+
+  async #states(): Promise<readonly JobState[]> {
+    if (this.#record === 'stale') this.#record = await this.#core.journal.read('jobs', this.#actor.target);
+    return this.#record?.value.jobs ?? [];
+  }
+
+  async #persist(jobs: readonly JobState[], history: readonly HistoryDraft[], requires: RequiredRecord[] = []) {
+    const { target } = this.#actor;
+    const expected = this.#record === null || this.#record === 'stale' ? 'absent' : this.#record.generation;
+    const value: JobsRecord | null = jobs.length === 0 ? null : { schema: 'idunn.jobs/v1', target, jobs };
+    this.#record = 'stale';
+    const result = await this.#core.journal.commit([put('jobs', target, value, expected)], history, { requires });
+    if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `jobs of ${target}: ${result.kind}`);
+    this.#record = value === null ? null : { value, generation: result.generations[0] ?? 0 };
+  }
+
+  #wakeIn(delayMs: number | null): void {
+    this.#cancelTimer?.();
+    const isOver = delayMs === null || this.#core.stopped;
+    this.#cancelTimer = isOver ? null : this.#core.ports.timers.after(Math.max(1, delayMs), () => this.wake());
+  }
+}
+
+const hostOf = (
+  { document, admittedAt, transaction }: Admitted,
+  { launch }: Plan,
+  arrival: TargetRecord['arrival'],
+): JobHost => ({
+  activation: document.activation,
+  admittedAtMs: admittedAt.wallMs,
+  dataUntilMs: arrival?.transaction === transaction ? arrival.dataUntilMs : undefined,
+  jobs: launch.jobs ?? [],
+});

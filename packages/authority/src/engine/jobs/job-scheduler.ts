@@ -1,0 +1,102 @@
+import { moment, type Outcome } from '@idunn/kernel';
+import { nextTime } from '@idunn/release';
+import { askRun } from '../../decisions/jobs/ask-run.ts';
+import { isFurther } from '../../model/replica-name.ts';
+import type { JobState } from '../../records/jobs.ts';
+import { requesterIn } from '../../records/requester.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { JobView, Requester } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { JobRunner } from './job-runner.ts';
+
+/** The jobs of the fleet. A target that has none costs nothing here. */
+export class JobBook {
+  readonly #core: EngineCore;
+  /** With what each saw of its target last. */
+  readonly #runners = new Map<TargetActor, { readonly runner: JobRunner; seen: string }>();
+  readonly #recorded = new Set<string>();
+
+  constructor(core: EngineCore) {
+    this.#core = core;
+  }
+
+  async load(): Promise<void> {
+    for (const { value } of await this.#core.journal.all('jobs')) this.#recorded.add(value.target);
+  }
+
+  /** The actor has had a turn, in which it has read the plan of what is admitted. */
+  lookAt(actor: TargetActor | undefined): void {
+    // Jobs run in the first replica only.
+    if (actor === undefined || isFurther(actor.target)) return;
+    const { target } = actor;
+    const admitted = actor.record?.value.admitted ?? null;
+    const hasJobs = admitted !== null && this.#core.library.planAtHand(admitted.plan)?.launch.jobs !== undefined;
+    if (!hasJobs && !this.#recorded.has(target)) return;
+    this.#recorded.add(target);
+    const kept = this.#runners.get(actor) ?? { runner: new JobRunner(this.#core, actor), seen: '' };
+    this.#runners.set(actor, kept);
+    const heard = this.#core.machines?.of(target)?.evidence.sinceMs;
+    const seen = `${actor.record?.value.instance} ${admitted?.plan} ${actor.standing?.document.activation} ${heard}`;
+    if (seen !== kept.seen) kept.runner.wake(admitted === null);
+    kept.seen = seen;
+  }
+
+  /** Answers the id of the run. */
+  async run(
+    actor: TargetActor | undefined,
+    asked: Requester & { target: string; job: string },
+  ): Promise<Outcome<string>> {
+    const { ids, clock } = this.#core.ports;
+    const request = { target: asked.target, job: asked.job, run: { run: ids.fresh('run'), ...requesterIn(asked) } };
+    this.lookAt(actor);
+    const runner = actor === undefined ? undefined : this.#runners.get(actor)?.runner;
+    if (runner !== undefined) return runner.ask(request);
+    const answer = askRun([], (actor?.record?.value.admitted ?? null) !== null, request, moment(clock));
+    if (answer.ok) throw new TypeError('a job was found among none');
+    return answer;
+  }
+
+  async views(actor: TargetActor | undefined): Promise<readonly JobView[]> {
+    if (actor === undefined || !this.#recorded.has(actor.target)) return [];
+    const held = await this.#core.journal.read('jobs', actor.target);
+    const isUp = (actor.record?.value.admitted ?? null) !== null;
+    return (held?.value.jobs ?? []).map((state) => viewOf(state, isUp, this.#core.ports.clock.wallMs()));
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#runners.values()].map(({ runner }) => runner.stop()));
+  }
+}
+
+const iso = (wallMs: number): string => new Date(wallMs).toISOString();
+
+function viewOf(state: JobState, isUp: boolean, nowMs: number): JobView {
+  const { job, schedule, running, waiting, handledUntilMs } = state;
+  const nextMs = isUp ? nextTime(schedule, running === null ? handledUntilMs : Math.max(handledUntilMs, nowMs)) : null;
+  const open = running ?? waiting;
+  return {
+    job,
+    schedule: schedule.cron,
+    timeZone: schedule.timeZone,
+    nextAt: nextMs === null ? null : iso(nextMs),
+    current:
+      open === null
+        ? null
+        : {
+            run: open.run,
+            attempt: open.attempt,
+            actor: open.actor,
+            state: running === null ? 'waiting' : 'running',
+            since: iso(open.since.wallMs),
+          },
+    recent: state.recent.map(({ run, attempt, actor, startedAtMs, durationMs, outcome, detail }) => ({
+      run,
+      attempt,
+      actor,
+      startedAt: iso(startedAtMs),
+      durationMs,
+      outcome,
+      detail,
+    })),
+  };
+}

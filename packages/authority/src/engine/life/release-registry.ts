@@ -1,0 +1,187 @@
+import {
+  type BatchGuards,
+  type Digest,
+  type HistoryDraft,
+  type Mutation,
+  moment,
+  type RecordKey,
+  type RequiredRecord,
+  StoreFault,
+} from '@idunn/kernel';
+import { firstRecord } from '../../decisions/life/change.ts';
+import { subjectOf } from '../../decisions/life/gate.ts';
+import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
+import type { MachineEvidence } from '../../model/machine-evidence.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
+import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
+import { askedEntry } from '../../records/requester.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { IncidentBook } from '../incidents/incident-tracker.ts';
+import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
+import type { Library } from '../library.ts';
+
+/** What of the engine's core the records need. */
+export interface LifeCore {
+  readonly ports: FleetPorts;
+  readonly journal: Journal;
+  readonly library: Library;
+  readonly incidents: IncidentBook;
+  readonly machines?: { of(target: string): { readonly evidence: MachineEvidence } | null };
+  readonly stopped: boolean;
+  fault(fault: unknown, target: string): void;
+}
+
+/** Wait after the store could not be read. */
+const PAUSE_MS = 500;
+
+/** The `release` records, all in memory, so that no decision reads one. The store checks them in every commit. */
+export class ReleaseBook {
+  readonly #core: LifeCore;
+  readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
+  readonly #onChange: (build: Digest) => void;
+  /** Another object after each change, so that an actor can tell whether its evidence is still true. */
+  barred: BarredBuilds | undefined;
+
+  constructor(core: LifeCore, onChange: (build: Digest) => void) {
+    this.#core = core;
+    this.#onChange = onChange;
+  }
+
+  /** Revokes again what the records have forgotten. It runs before any actor decides. */
+  async load(): Promise<void> {
+    const { journal, ports } = this.#core;
+    const all = await journal.all('release');
+    for (const held of all) this.#held.set(held.value.build, held);
+    const barred = all.filter(({ value }) => value.state !== 'admitted').map(({ value }) => [value.build, value]);
+    this.barred = barred.length === 0 ? undefined : Object.fromEntries(barred);
+    const copies = (await ports.revocations?.list()) ?? [];
+    for (const copy of copies.filter(({ build }) => this.barred?.[build]?.state !== 'revoked')) {
+      const isWritten = await this.write(copy, { recovered: true });
+      if (!isWritten) throw new StoreFault('store-write-failed', `the revocation of ${copy.build} met a conflict`);
+    }
+    const copied = new Set(copies.map(({ build }) => build));
+    for (const { build } of Object.values(this.barred ?? {})) if (!copied.has(build)) await this.copy(build);
+  }
+
+  get(build: Digest): Versioned<ReleaseRecord> | null {
+    return this.#held.get(build) ?? null;
+  }
+
+  builds(): readonly Digest[] {
+    return [...this.#held.keys()];
+  }
+
+  /** For the `requires` of a commit that gives the build something (I13). */
+  required(build: Digest): RequiredRecord {
+    return unchanged('release', build, this.get(build));
+  }
+
+  /** What a commit that takes a transaction from `before` to `after` requires. A build's first one makes its record. */
+  termsOf(before: TransactionRecord, after: TransactionRecord, e: DeployEvidence) {
+    const [from, to] = [subjectOf(before), subjectOf(after)];
+    const builds = new Set([from?.build, to?.build].filter((build) => build !== undefined));
+    const plan = to === null || this.#held.has(to.build) ? undefined : (e.plans[to.plan] ?? e.site?.plans[to.plan]);
+    const first = to === null || plan === undefined ? [] : [firstRecord(to.build, plan, after, e.now)];
+    return { requires: [...builds].map((build) => this.required(build)), first, creations: first.map(creation) };
+  }
+
+  /** The records were written; `generations` ends with theirs. */
+  created(records: readonly ReleaseRecord[], generations: readonly number[]): void {
+    for (const [index, value] of records.entries()) {
+      this.#take(value.build, { value, generation: generations.at(index - records.length) ?? 0 });
+    }
+  }
+
+  /** Makes the records of builds that were sealed outside a deployment, or by an Idunn that kept none. */
+  async add(builds: readonly { readonly build: Digest; readonly plan: Digest }[]): Promise<void> {
+    const { library, journal, ports } = this.#core;
+    const one = async ({ build, plan: digest }: (typeof builds)[number]): Promise<void> => {
+      const plan = await library.anyPlan(digest);
+      if (plan === null) return;
+      await journal.commit([creation(firstRecord(build, plan, IDUNN, moment(ports.clock)))], []);
+      await this.reread(build);
+    };
+    const missing = [
+      ...new Map(builds.filter(({ build }) => !this.#held.has(build)).map((b) => [b.build, b])).values(),
+    ];
+    for (let from = 0; from < missing.length && !this.#core.stopped; from += ADDS_AT_ONCE) {
+      await Promise.all(missing.slice(from, from + ADDS_AT_ONCE).map(one));
+    }
+  }
+
+  /** One commit changes the record and enters that in the history. `false`: something else had changed. */
+  async write(record: ReleaseRecord, more: WriteOptions = {}): Promise<boolean> {
+    const { journal, ports } = this.#core;
+    const { build } = record;
+    const mutation = put('release', build, record, this.get(build)?.generation ?? 'absent');
+    try {
+      const result = await journal.commit([mutation], this.#historyOf(record, more), more.guards);
+      if (result.kind === 'committed') this.created([record], result.generations);
+      else await this.reread(build);
+      return result.kind === 'committed';
+    } catch (fault) {
+      ports.timers.after(0, () => this.#recover(build));
+      throw fault;
+    } finally {
+      await this.copy(build);
+    }
+  }
+
+  /** A commit met a conflict. If it was on a build's record, that is read again. */
+  async conflicted({ kind, id }: RecordKey): Promise<void> {
+    if (kind === 'release') await this.reread(id as Digest);
+  }
+
+  async reread(build: Digest): Promise<void> {
+    const held = await this.#core.journal.read('release', build);
+    if (held !== null) this.#take(build, held);
+  }
+
+  /** A commit whose answer was lost may have been taken. */
+  #recover(build: Digest): void {
+    if (this.#core.stopped) return;
+    this.reread(build).catch(() => this.#core.ports.timers.after(PAUSE_MS, () => this.#recover(build)));
+  }
+
+  /** A revocation holds without its copy. A repeat of the command tries again, and so does the next start. */
+  async copy(build: Digest): Promise<void> {
+    const record = this.get(build)?.value;
+    if (record?.state !== 'revoked') return;
+    await this.#core.ports.revocations?.keep(record).catch((fault) => this.#core.fault(fault, record.sealedFor));
+  }
+
+  #take(build: Digest, held: Versioned<ReleaseRecord>): void {
+    if (held.generation <= (this.get(build)?.generation ?? 0)) return;
+    this.#held.set(build, held);
+    const { [build]: before, ...others } = this.barred ?? {};
+    if (before === undefined && held.value.state === 'admitted') return;
+    const barred = held.value.state === 'admitted' ? others : { ...others, [build]: held.value };
+    this.barred = Object.keys(barred).length === 0 ? undefined : barred;
+    this.#onChange(build);
+  }
+
+  #historyOf(record: ReleaseRecord, { targets = [], recovered }: WriteOptions): readonly HistoryDraft[] {
+    const { build, source, state, replacing } = record;
+    const kind = `release.${replacing === undefined ? state : replacing.failure ? 'not-replaced' : 'replacing'}`;
+    const body = { build, commit: source.commit, ...(recovered && { recovered }) };
+    const atMs = this.#core.ports.clock.wallMs();
+    const subjects = [...new Set([record.sealedFor, ...targets])].slice(0, SUBJECT_LIMIT);
+    return subjects.map((subject) => askedEntry(record, { kind, subject, atMs, body }));
+  }
+}
+
+interface WriteOptions {
+  /** Whose history gets the entry. */
+  readonly targets?: readonly string[];
+  readonly guards?: BatchGuards;
+  /** It comes from the copy outside the store. */
+  readonly recovered?: true;
+}
+
+const IDUNN = { actor: 'idunn', tenant: 'local' } as const;
+/** Commits at once, which share one sync of the disk. */
+const ADDS_AT_ONCE = 64;
+/** Targets whose history names one change of a build. */
+const SUBJECT_LIMIT = 256;
+
+const creation = (record: ReleaseRecord): Mutation => put('release', record.build, record, 'absent');

@@ -1,0 +1,172 @@
+import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { whyNotPermitted } from '../../decisions/checks/permit.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { type ArriveRequest, isMove, type MoveRequest } from '../../records/move.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import { spanMs } from '../actor/apply.ts';
+import type { EngineCore } from '../core.ts';
+import { takeInMove } from './move-intake.ts';
+import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
+import { prepareArrival } from './prepare-arrival.ts';
+import { recordDelivery } from './record-delivery.ts';
+
+/** The engine's side of a region's moves: takes them in, and answers when they have come far enough. */
+export class MoveBook implements MovesApi {
+  readonly #core: EngineCore;
+  readonly #actorOf: (target: string) => TargetActor;
+  readonly #listeners = new Set<(target: string) => void>();
+  /** By target: resolved by the actor's next turn. */
+  readonly #turns = new Map<string, PromiseWithResolvers<void>>();
+  /** What the listeners were last told of each target. */
+  readonly #told = new WeakMap<TargetActor, string>();
+
+  constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
+    this.#core = core;
+    this.#actorOf = actorOf;
+  }
+
+  async read(target: string): Promise<Evidence<LocalStanding>> {
+    const { journal, library, ports } = this.#core;
+    const record = (await journal.read('target', target))?.value;
+    // A removal spares only the receipts.
+    if (record === undefined) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
+    const queue = await Promise.all(record.queue.map((id) => journal.read('transaction', id)));
+    const commands = queue.flatMap((held) => (held === null || isMove(held.value.request) ? [] : [held.value]));
+    // The `down` of a revoked build stands beside the queue.
+    const beside = record.restart === null ? null : await journal.read('transaction', record.restart);
+    const atWork = beside?.value.request.kind === 'down' ? beside.value : commands[0];
+    const last = lastServed(record);
+    const plan = last === null || record.down?.left === true ? null : await library.plan(last.plan);
+    // A release without `region` takes its service out of the region.
+    const isOut = plan !== null && plan.region === undefined && commands.length === 0;
+    // A hold that cannot be read holds (I8).
+    const isHeld = (await ports.freeze.readHold(target)).kind !== 'absent';
+    return seen({
+      state: onDuty(record) === null ? 'stopped' : 'admitted',
+      wanted: isOut ? 'removed' : (stoppedBy(record, atWork) ?? (isHeld ? 'held' : 'running')),
+      admitted: last === null ? null : { plan: last.plan, release: last.release },
+      busy: commands.length > 0,
+    });
+  }
+
+  prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>> {
+    return this.#core.building('seal', target, async () => {
+      const sealed = await seal();
+      if (!sealed.ok) return sealed;
+      try {
+        const prepared = await prepareArrival(this.#core.reader, target, sealed.value);
+        if (prepared.ok) await this.#core.releases?.book.add([prepared.value]);
+        return prepared;
+      } finally {
+        this.#actorOf(target).invalidate();
+      }
+    });
+  }
+
+  async stage(target: string, subject: Deployable): Promise<Outcome<'staged'>> {
+    const { ports, library, journal, releases } = this.#core;
+    // The home must not end its program for an arrival that this machine would refuse.
+    const revoked = whyNotPermitted({ barred: releases?.book.barred }, subject.build, 'restart');
+    if (revoked !== null) return refused(revoked);
+    const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
+    // The lease driver's thread and the attendant start now, and not inside the cut.
+    const { lease, channel } = machineFor(ports, target);
+    if (plan?.state) await lease.readClaim(plan.state);
+    if (plan?.health.kind === 'attended') await channel.prepareToAttend?.();
+    const isIdle = held !== null && onDuty(held.value) === null && held.value.queue.length === 0;
+    const staged = plan?.route && isIdle ? await ports.route.stage(target, plan.route, []) : null;
+    return staged?.ok === false ? staged : ok('staged');
+  }
+
+  delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>> {
+    return recordDelivery(this.#core.reader, target, stamp, state).finally(() => this.#actorOf(target).invalidate());
+  }
+
+  async arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>> {
+    const moved = await this.#move(target, { kind: 'arrive', ...request });
+    if (!moved.ok) return moved;
+    if (moved.value?.result?.outcome === 'admitted') return ok({ startMs: startMsOf(moved.value) });
+    const { journal } = this.#core;
+    const earlier = (await journal.read('target', target))?.value.arrival?.transaction;
+    const held = earlier === undefined ? null : await journal.read('transaction', earlier);
+    return ok({ startMs: held === null ? 0 : startMsOf(held.value) });
+  }
+
+  async leave(target: string): Promise<Outcome<'left'>> {
+    const moved = await this.#move(target, { kind: 'leave' });
+    return moved.ok ? ok('left') : moved;
+  }
+
+  async switchReport(target: string): ReturnType<MovesApi['switchReport']> {
+    const { ports, library, journal } = this.#core;
+    const held = await journal.read('target', target);
+    const last = held === null ? null : lastServed(held.value);
+    if (last === null) return absent;
+    const plan = await library.plan(last.plan);
+    if (plan === null) return unknown(`the plan ${last.plan} is not recorded`);
+    return plan.route === null ? seen({ held: 0, failed: 0 }) : ports.route.switchReport(plan.route.name);
+  }
+
+  subscribe(listener: (target: string) => void): void {
+    this.#listeners.add(listener);
+  }
+
+  /** The actor has had a turn. */
+  turned(actor: TargetActor | undefined): void {
+    if (actor === undefined) return;
+    this.#turns.get(actor.target)?.resolve();
+    this.#turns.delete(actor.target);
+    if (this.#listeners.size === 0) return;
+    const record = actor.record?.value;
+    const now = JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue]) ?? '';
+    if (now !== this.#told.get(actor)) this.changed(actor.target);
+    this.#told.set(actor, now);
+  }
+
+  changed(target: string): void {
+    for (const listener of this.#listeners) listener(target);
+  }
+
+  stop(): void {
+    for (const { resolve } of this.#turns.values()) resolve();
+  }
+
+  async #move(target: string, request: MoveRequest): Promise<Outcome<TransactionRecord | null>> {
+    const { reader, journal } = this.#core;
+    const actor = this.#actorOf(target);
+    // One whose answer was lost may have been taken.
+    const taken = await takeInMove(reader, target, request).finally(() => actor.invalidate());
+    if (!taken.ok) return taken;
+    if (taken.value === null) return ok(null);
+    while (!this.#core.stopped) {
+      const turn = this.#turns.get(target) ?? Promise.withResolvers<void>();
+      this.#turns.set(target, turn);
+      const tx = actor.runs.get(taken.value)?.tx ?? (await journal.read('transaction', taken.value))?.value;
+      if (tx === undefined) break;
+      if (isAnswered(tx)) return tx.result?.refusal ? refused(tx.result.refusal) : ok(tx);
+      await turn.promise;
+    }
+    return refused(refusal('move-interrupted', `The daemon ends before the ${request.kind} of ${target} has.`));
+  }
+}
+
+const REMOVED: LocalStanding = { state: 'stopped', wanted: 'removed', admitted: null, busy: false };
+
+/** From its intent on, so that no failover starts what an operator is stopping. */
+function stoppedBy({ down }: TargetRecord, head: TransactionRecord | undefined): 'down' | 'removed' | null {
+  const kind = head?.state.phase === 'stopping' || head?.state.phase === 'removing' ? head.request.kind : null;
+  if (kind === 'remove') return 'removed';
+  return kind === 'down' || (down !== undefined && down.left !== true) ? 'down' : null;
+}
+
+const isAnswered = ({ ended, state }: TransactionRecord): boolean =>
+  ended || state.phase === 'draining' || (state.phase === 'stopping' && state.fenced === true);
+
+function startMsOf({ log }: TransactionRecord): number {
+  const [from, to] = ['candidate-started', 'route-published'].map((name) => log.find(({ phase }) => phase === name));
+  return from === undefined || to === undefined ? 0 : Math.round(spanMs(from.at, to.at));
+}

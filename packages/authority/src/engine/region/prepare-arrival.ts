@@ -1,0 +1,53 @@
+import { digestJson, type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { deriveExpected, incarnationKey } from '@idunn/readiness';
+import { admissionsOf, withCandidate } from '../../decisions/checks/retention.ts';
+import type { SealedIncarnationRecord } from '../../records/content.ts';
+import { type Deployable, deployableOf } from '../../records/replica.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import { blankTarget, INTAKE_ATTEMPTS, type IntakeContext } from '../intake/intake.ts';
+import { put } from '../journal.ts';
+import { REGION } from './move-intake.ts';
+import type { SealedPlan } from './moves-api.ts';
+
+/** One commit records what a deployment records up to `sealed`, and retains the release. A repeat writes nothing. */
+export async function prepareArrival(
+  { ports, options, journal }: IntakeContext,
+  target: string,
+  { plan, release: sealed }: SealedPlan,
+): Promise<Outcome<Deployable>> {
+  const digest = digestJson(plan);
+  const expected = deriveExpected({ plan, planDigest: digest, sealed });
+  if (!expected.ok) return expected;
+  const incarnation = incarnationKey(expected.value);
+  const subject = deployableOf({ ...sealed, plan: digest, incarnation });
+  for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    const [held, known] = await Promise.all([journal.read('target', target), journal.read('incarnation', incarnation)]);
+    const record = held?.value ?? blankTarget(target, options.machine);
+    // The service is wanted elsewhere, so an operator's earlier `down` on this machine is over.
+    const isOver = ports.home?.standing(target).kind === 'elsewhere' && record.down?.left === undefined;
+    const left = isOver && record.down !== undefined ? { down: { ...record.down, left: true as const } } : null;
+    if (known !== null && left === null && isKept(record, subject)) return ok(subject);
+    const now = moment(ports.clock);
+    const next = { ...record, ...withCandidate(record, subject.release, plan), ...left };
+    const about = { incarnation, target, plan: digest, expected: expected.value, release: sealed };
+    const value: SealedIncarnationRecord = known?.value ?? {
+      schema: 'idunn.incarnation/v1',
+      ...about,
+      transaction: REGION.actor,
+      sealedAt: now,
+    };
+    const mutations: Mutation[] = [
+      put('target', target, next, held?.generation ?? 'absent'),
+      put('plan', digest, { schema: 'idunn.plan-record/v1', digest, target, plan }),
+      put('incarnation', incarnation, value),
+    ];
+    const body = { release: subject.release, build: subject.build, commit: subject.revision };
+    const entry = { kind: 'release.prepared', subject: target, ...REGION, atMs: now.wallMs, body };
+    const result = await journal.commit(mutations, [entry]);
+    if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
+  }
+  return refused(refusal('intake-uncertain', `The release of ${target} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+const isKept = (record: TargetRecord, { release }: Deployable): boolean =>
+  record.retained[0] === release || admissionsOf(record).some((one) => one.release === release);

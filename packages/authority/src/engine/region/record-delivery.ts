@@ -1,0 +1,33 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { firstEpochOf } from '../../decisions/region/home.ts';
+import { awaitsDelivery } from '../../decisions/state/judge.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { INTAKE_ATTEMPTS, type IntakeContext } from '../intake/intake.ts';
+import { put } from '../journal.ts';
+import { whyUnread } from '../state/state-check.ts';
+
+/** A service that is down moves without an arrival, and may not start for months (I15). A repeat writes nothing. */
+export async function recordDelivery(
+  { ports, journal }: IntakeContext,
+  target: string,
+  stamp: number,
+  state: StateContract,
+): Promise<Outcome<'recorded'>> {
+  const { lease } = machineFor(ports, target);
+  for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    const held = await journal.read('target', target);
+    if (held === null || !awaitsDelivery(held.value, firstEpochOf(stamp))) return ok('recorded');
+    const found = await lease.look?.(state);
+    if (found?.kind === 'unknown') return refused(whyUnread(state, found.because));
+    // A root without stores may be a bare mount point, which must not become the known state.
+    if (found?.kind !== 'seen' || !found.value.hasStores || lease.mark === undefined) return ok('recorded');
+    const marked = await lease.mark(state, 'accept');
+    if (!marked.ok) return marked;
+    const next = { ...held.value, state: { id: marked.value, stamp } };
+    const result = await journal.commit([put('target', target, next, held.generation)], []);
+    if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
+    if (result.kind === 'committed') return ok('recorded');
+  }
+  return refused(refusal('intake-uncertain', `The state of ${target} met ${INTAKE_ATTEMPTS} conflicts.`));
+}

@@ -1,0 +1,28 @@
+import { catalogue, isCode } from '@idunn/kernel';
+import { INCIDENT_CODES, type IncidentCode } from '../../model/incident-code.ts';
+import type { Causes, IncidentBook } from '../incidents/incident-tracker.ts';
+import type { RegionTrouble } from './moves-api.ts';
+
+/** Takes the whole list of a region's troubles each time, and keeps the incidents of their subjects in step. */
+export function troubleReporter(incidents: Pick<IncidentBook, 'report'>): (all: readonly RegionTrouble[]) => void {
+  let reported: readonly string[] = [];
+  return (all) => {
+    const bySubject = Map.groupBy(all, ({ subject }) => subject);
+    for (const subject of new Set([...reported, ...bySubject.keys()])) {
+      incidents.report(subject, causesOf(bySubject.get(subject) ?? []), 'region');
+    }
+    reported = [...bySubject.keys()];
+  };
+}
+
+function causesOf(troubles: readonly RegionTrouble[]): Causes {
+  const causes = new Map<IncidentCode, string>();
+  for (const { subject, code, detail } of troubles) {
+    const own = INCIDENT_CODES.find((one) => one === code);
+    const remedy = isCode(code) ? ` ${catalogue[code].remedy.replaceAll('SERVICE', subject)}` : '';
+    const said = own === undefined ? `${code}: ${detail}${remedy}` : detail;
+    const before = causes.get(own ?? 'region-trouble');
+    causes.set(own ?? 'region-trouble', before === undefined ? said : `${before}; and ${said}`);
+  }
+  return causes;
+}

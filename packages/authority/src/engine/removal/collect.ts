@@ -1,0 +1,128 @@
+import type { Digest } from '@idunn/kernel';
+import type { SealedRelease } from '@idunn/release';
+import { isRevoked } from '../../decisions/checks/permit.ts';
+import { type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
+import { flipsOf } from '../../records/target.ts';
+import { WHOLE_FLEET } from '../../stops/record.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { EngineCore } from '../core.ts';
+
+/**
+ * Every release that something may still need: admitted, stranded, named by an open transaction, or retained (F4).
+ */
+export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[]> {
+  const keep = new Set<Digest>();
+  for (const { value: target } of await core.journal.all('target')) {
+    for (const body of [target.admitted, target.stranded]) if (body !== null) keep.add(body.release);
+    const plan = target.admitted === null ? null : await core.library.plan(target.admitted.plan);
+    const retained = target.retained.slice(0, plan?.retainReleases ?? target.retained.length);
+    for (const release of retained) keep.add(release);
+    for (const { release } of [...(target.admissions ?? []), ...flipsOf(target)]) keep.add(release);
+    for (const id of [...target.queue, ...target.draining]) {
+      const tx = await core.journal.read('transaction', id);
+      for (const release of releasesIn(tx?.value.state)) keep.add(release);
+    }
+  }
+  return [...keep].sort();
+}
+
+/** The history names a release before it is deleted (I6). `sealed` is `null` for an unfinished installation. */
+export async function recordCollected(
+  core: EngineCore,
+  release: Digest,
+  sealed: SealedRelease | null,
+): Promise<boolean> {
+  // The files of a revoked build are evidence.
+  if (sealed !== null && isRevoked({ barred: core.releases?.book.barred }, sealed.build)) return false;
+  const body = { release, build: sealed?.build ?? null, commit: sealed?.revision ?? null };
+  const about = { kind: 'release.collected', subject: sealed?.target ?? WHOLE_FLEET, actor: 'idunn', tenant: 'local' };
+  const result = await core.journal.commit([], [{ ...about, atMs: core.ports.clock.wallMs(), body }]);
+  return result.kind === 'committed';
+}
+
+function releasesIn(value: unknown): readonly Digest[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([name, item]) =>
+    name === 'release' && typeof item === 'string' ? [item as Digest] : releasesIn(item),
+  );
+}
+
+/** A collection reads every target. So it waits for one more conclusion with each so many targets of the fleet. */
+const TARGETS_FOR_A_CONCLUSION = 100;
+
+/** Builds and collections take turns: what is being sealed has no record yet that could keep it. */
+export class BuildGate {
+  #builds = 0;
+  #conclusions = Number.POSITIVE_INFINITY;
+  #collecting: Promise<void> | null = null;
+
+  async build<T>(work: () => Promise<T>): Promise<T> {
+    while (this.#collecting !== null) await this.#collecting;
+    this.#builds += 1;
+    try {
+      return await work();
+    } finally {
+      this.#builds -= 1;
+    }
+  }
+
+  /** Collects if that is due and no build is on its way; the next conclusion tries again, also after a fault. */
+  collectWhenIdle(
+    targets: number,
+    mayCollect: () => boolean,
+    collect: () => Promise<void>,
+    onFault: (fault: unknown) => void,
+  ): void {
+    this.#conclusions += 1;
+    if (this.#conclusions < targets / TARGETS_FOR_A_CONCLUSION) return;
+    if (this.#collecting !== null || this.#builds > 0 || !mayCollect()) return;
+    this.#collecting = (async () => {
+      try {
+        await collect();
+        this.#conclusions = 0;
+      } catch (fault) {
+        onFault(fault);
+      } finally {
+        this.#collecting = null;
+      }
+    })();
+  }
+}
+
+/** Each machine builds and collects by itself, so that a silent one holds up no other. */
+export class Collections {
+  readonly #core: EngineCore;
+  readonly #actors: ReadonlyMap<string, TargetActor>;
+  readonly #gates = new Map<MachinePorts, BuildGate>();
+
+  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>) {
+    this.#core = core;
+    this.#actors = actors;
+  }
+
+  build<T>(target: string, work: () => Promise<T>): Promise<T> {
+    return this.#gateOf(machineFor(this.#core.ports, target)).build(work);
+  }
+
+  collectOn(machine: MachinePorts, onFault: (fault: unknown) => void): void {
+    const core = this.#core;
+    if (core.stopped || (machine.link?.standing().kind ?? 'attached') !== 'attached') return;
+    const buildsThere = (actor: TargetActor): boolean =>
+      builds(actor) && machineFor(core.ports, actor.target) === machine;
+    this.#gateOf(machine).collectWhenIdle(
+      this.#actors.size,
+      () => ![...this.#actors.values()].some(buildsThere),
+      async () => machine.release.collect(await releasesToKeep(core), (...one) => recordCollected(core, ...one)),
+      onFault,
+    );
+  }
+
+  #gateOf(machine: MachinePorts): BuildGate {
+    const gate = this.#gates.get(machine) ?? new BuildGate();
+    this.#gates.set(machine, gate);
+    return gate;
+  }
+}
+
+const builds = (actor: TargetActor): boolean =>
+  [...actor.runs.values()].some(({ tx }) => ['materialized', 'sealed', 'sealing'].includes(tx.state.phase));

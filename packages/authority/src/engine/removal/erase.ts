@@ -1,0 +1,72 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import type { IncarnationKey } from '@idunn/readiness';
+import type { EffectOf } from '../../decisions/steps/effects.ts';
+import { isFurther } from '../../model/replica-name.ts';
+import type { FleetPorts, MachinePorts } from '../../ports/engine-ports.ts';
+import { type KindName, keyOf, RECORD_KINDS, type RecordOf } from '../../records/kinds.ts';
+import { servesAnother } from '../effects/empty-route.ts';
+import { deleteRecords, recordsOf } from './target-records.ts';
+
+interface Erasing {
+  readonly ports: FleetPorts;
+  readonly machine: MachinePorts;
+  readonly target: string;
+}
+
+/**
+ * The target's own record goes with the removal's last write. Incidents and stops go when their books see them end.
+ * Receipts stay, so that a command of the removed target is never run a second time (I12).
+ */
+const SPARED: ReadonlySet<string> = new Set<KindName>(['target', 'incident', 'stop', 'operation', 'receipts']);
+const ERASED = ok('erased' as const);
+
+/** Deletes one part of a target that is down. Each part is found by the records, which therefore go last. */
+export async function erase(
+  context: Erasing,
+  { part, transaction, by }: EffectOf<'erase'>,
+): Promise<Outcome<'erased'>> {
+  const { ports, machine, target } = context;
+  switch (part) {
+    case 'route':
+      return eraseRoutes(context);
+    case 'observer':
+      return eraseObserved(context);
+    case 'state':
+      return machine.removal?.removeState(target) ?? ERASED;
+    case 'files':
+      return machine.removal?.removeFiles(target, by) ?? ERASED;
+    case 'records':
+      for (const kind of RECORD_KINDS.filter((one) => !SPARED.has(one.kind))) {
+        // They say whose logs are whose, and go with the target.
+        if (kind.kind === 'activation' && isFurther(target)) continue;
+        const keys = (await recordsOf(ports.store, kind, target)).map(({ key }) => key);
+        const others = keys.filter(({ id }) => id !== transaction);
+        await deleteRecords(ports.store, others);
+      }
+      return ERASED;
+  }
+}
+
+async function eraseRoutes({ ports, target }: Erasing): Promise<Outcome<'erased'>> {
+  const plans = await recordsOf(ports.store, keyOf('plan', ''), target);
+  const names = plans.flatMap(({ value }) => (value as unknown as RecordOf<'plan'>).plan.route?.name ?? []);
+  for (const name of new Set(names)) {
+    if (await servesAnother(ports.route, target, name)) continue;
+    const removed = await ports.route.remove(name);
+    if (!removed.ok) return removed;
+  }
+  return ERASED;
+}
+
+/** Every incarnation is withdrawn, because the observer may have been away when one of them ended. */
+async function eraseObserved({ ports, target }: Erasing): Promise<Outcome<'erased'>> {
+  const observer = ports.observerFor(target);
+  const incarnations = await recordsOf(ports.store, keyOf('incarnation', ''), target);
+  for (const { key } of incarnations) {
+    if (observer.read(key.id as IncarnationKey).kind === 'absent') continue;
+    const withdrawn = await observer.withdraw(key.id as IncarnationKey);
+    if (!withdrawn.ok) return withdrawn;
+  }
+  const forgotten = incarnations.length === 0 || isFurther(target) ? undefined : await observer.forget?.(target);
+  return forgotten?.ok === false ? forgotten : ERASED;
+}

@@ -1,0 +1,163 @@
+import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { incarnationKey } from '@idunn/readiness';
+import { furtherUpTo, isFurther, orderId, replicaName, targetOf } from '../../model/replica-name.ts';
+import type { FurtherReplica, ReplicaOrder, ReplicaPort } from '../../ports/replica-port.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { scaleOf } from '../../records/scale.ts';
+import { QUEUE_LIMIT, type TargetRecord } from '../../records/target.ts';
+import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { EngineApi, EngineEvent } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { blankTarget } from '../intake/intake.ts';
+import { put } from '../journal.ts';
+import { aboutOf } from '../show.ts';
+import { type Family, replicaPorts } from './replica-ports.ts';
+
+interface Surroundings {
+  readonly actors: ReadonlyMap<string, TargetActor>;
+  actorOf(name: string): TargetActor;
+  readonly submit: EngineApi['submit'];
+}
+
+/** Joins the actors of a target's replicas: it carries orders to the further ones, and their news back. */
+export class ReplicaBook implements ReplicaPort {
+  readonly #core: EngineCore;
+  readonly #around: Surroundings;
+  readonly #cores = new Map<string, EngineCore>();
+  readonly #turns = new Map<string, Promise<unknown>>();
+
+  constructor(core: EngineCore, around: Surroundings) {
+    this.#core = core;
+    this.#around = around;
+  }
+
+  /** The engine as one replica's actor sees it. */
+  coreOf(name: string): EngineCore {
+    const known = this.#cores.get(name);
+    if (known !== undefined) return known;
+    const core = this.#core;
+    const ports = replicaPorts(core.ports, core.journal, name, this.#family(targetOf(name)), this);
+    const own = Object.assign(Object.create(core) as EngineCore, { ports, reader: { ...core.reader, ports } });
+    this.#cores.set(name, own);
+    return own;
+  }
+
+  /** The actors of all replicas of a target, the first one first. */
+  actorsOf(target: string): readonly TargetActor[] {
+    const { actors } = this.#around;
+    const first = actors.get(target);
+    if (first === undefined) return [];
+    const further = furtherUpTo(scaleOf(first.record?.value).highest).map((one) =>
+      actors.get(replicaName(target, one)),
+    );
+    return [first, ...further.filter((actor) => actor !== undefined)];
+  }
+
+  /** An event as people get it. One of a further replica also wakes the command that may wait for it. */
+  told(event: EngineEvent): readonly EngineEvent[] {
+    if (!isFurther(event.target)) return [event];
+    const { target, replica } = aboutOf(event.target);
+    if (event.event === 'incident') return [{ ...event, target, detail: `replica ${replica}: ${event.detail}` }];
+    const first = this.#around.actors.get(target);
+    const own = { ...event, ...aboutOf(event.target) };
+    const transaction = first?.head?.id;
+    if (transaction === undefined || event.transaction !== orderId(transaction, replica ?? 1)) return [own];
+    first?.wake();
+    if (event.event !== 'outcome') return [own];
+    const text = event.outcome === 'done' ? 'ended' : (event.refusal?.code ?? `serves ${event.revision?.slice(0, 12)}`);
+    return [own, { event: 'progress', at: event.at, target, transaction, step: `replica ${replica}`, text }];
+  }
+
+  read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]> {
+    const { journal } = this.#core;
+    const one = async (replica: number): Promise<FurtherReplica> => {
+      const [name, id] = [replicaName(target.target, replica), orderId(transaction, replica)];
+      // In this order, so that the record is never older than an order that has ended.
+      const order = (await journal.read('transaction', id))?.value ?? null;
+      const record = (await journal.read('target', name))?.value ?? null;
+      return { replica, record, order, waitsOn: this.#around.actors.get(name)?.runs.get(id)?.waiting?.wait ?? null };
+    };
+    return Promise.all(furtherUpTo(scaleOf(target).highest).map(one));
+  }
+
+  async order(transaction: string, replica: number, order: ReplicaOrder): Promise<Outcome<'ordered'>> {
+    const { journal, ports } = this.#core;
+    const command = (await journal.read('transaction', transaction))?.value;
+    if (command === undefined) throw new Error(`${transaction} is not recorded`);
+    const [name, id] = [replicaName(command.target, replica), orderId(transaction, replica)];
+    if (order.kind === 'cancel') {
+      const by = requesterIn(command.withdrawal ?? command);
+      const asked = await this.#around.submit({ ...by, kind: 'cancel', operationId: `${id}-cancel`, transaction: id });
+      return asked.ok ? ok('ordered') : asked;
+    }
+    try {
+      if ((await journal.read('transaction', id)) !== null) return ok('ordered');
+      const held = await journal.read('target', name);
+      const record = held?.value ?? blankTarget(name, command.machine);
+      if (record.queue.length > QUEUE_LIMIT) return refused(refusal('queue-full', `Replica ${replica} is behind.`));
+      const { request, writes } = await this.#requestOf(name, id, order);
+      const { instance, machine, operation } = command;
+      const [by, intakeAt] = [requesterIn(command), moment(ports.clock)];
+      const tx = newTransaction({ id, target: name, instance, machine, operation, ...by, request, intakeAt });
+      const state =
+        request.kind === 'replicate' ? ({ phase: 'planned', plan: request.subject.plan } as const) : tx.state;
+      const body = { transaction: id, operation, request };
+      const result = await journal.commit(
+        [
+          put('transaction', id, { ...tx, state }, 'absent'),
+          put('target', name, { ...record, queue: [...record.queue, id] }, held?.generation ?? 'absent'),
+          ...writes,
+        ],
+        [askedEntry(by, { kind: 'command.accepted', subject: name, atMs: intakeAt.wallMs, body })],
+      );
+      return result.kind === 'committed' ? ok('ordered') : refused(refusal('intake-uncertain', 'Its record changed.'));
+    } finally {
+      // Also after a lost answer: the order may have been taken.
+      this.#around.actorOf(name).invalidate();
+    }
+  }
+
+  /** A replica's Expected is the first one's with its own number, so the observer judges each by itself (I4). */
+  async #requestOf(
+    name: string,
+    transaction: string,
+    order: ReplicaOrder,
+  ): Promise<{ readonly request: TransactionRecord['request']; readonly writes: readonly Mutation[] }> {
+    if (order.kind !== 'replicate') {
+      return {
+        request: order.kind === 'remove' ? { kind: 'remove', deleteState: false } : { kind: 'restart' },
+        writes: [],
+      };
+    }
+    const first = await this.#core.library.incarnation(order.first.incarnation);
+    if (first === null) throw new Error('the incarnation is not recorded');
+    const expected = { ...first.expected, ...aboutOf(name) };
+    const incarnation = incarnationKey(expected);
+    const writes = [put('incarnation', incarnation, { ...first, incarnation, target: name, expected, transaction })];
+    return { request: { kind: 'replicate', subject: { ...order.first, incarnation } }, writes };
+  }
+
+  #family(target: string): Family {
+    const { library } = this.#core;
+    const first = (): TargetActor | undefined => this.#around.actors.get(target);
+    return {
+      isShared: () => scaleOf(first()?.record?.value).highest > 1,
+      isStopping: () => [...(first()?.runs.values() ?? [])].some(({ tx }) => tx.state.phase === 'stopping'),
+      ownerOf: async (incarnation) => {
+        const owner = (await library.incarnation(incarnation))?.target ?? target;
+        // The member of a replica that the records do not know is the first one's to replace.
+        return (this.#around.actors.get(owner)?.record ?? null) === null || targetOf(owner) !== target ? target : owner;
+      },
+      contract: async () => {
+        const plan = first()?.record?.value.admitted?.plan;
+        return plan === undefined ? null : ((await library.plan(plan))?.route ?? null);
+      },
+      inTurn: (change) => {
+        const changed = (this.#turns.get(target) ?? Promise.resolve()).then(change);
+        this.#turns.set(target, Promise.allSettled([changed]));
+        return changed;
+      },
+    };
+  }
+}

@@ -1,0 +1,116 @@
+import { type Moment, moment, type Outcome } from '@idunn/kernel';
+import { countsIn } from '../../decisions/rollout/changes.ts';
+import { lastPoll, SHARE_TERM_MS, windowMs } from '../../decisions/rollout/window.ts';
+import { wait } from '../../decisions/steps/decision.ts';
+import type { RolloutRecord } from '../../records/rollout.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { TransactionRun } from '../actor/transaction-run.ts';
+import type { EngineEvent } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { isoAt, noteOf } from '../show.ts';
+import type { RolloutState, RolloutsApi, RolloutView, Steering, SteeringReceipt } from './rollouts-api.ts';
+import { steer } from './steer.ts';
+
+/** Shows rollouts, and takes the operators' words about them. The targets' actors carry them out. */
+export class RolloutBook implements RolloutsApi {
+  readonly #core: EngineCore;
+  readonly #actors: ReadonlyMap<string, TargetActor>;
+
+  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>) {
+    this.#core = core;
+    this.#actors = actors;
+    core.ports.policies?.subscribe((targets) => {
+      for (const target of targets) actors.get(target)?.wake();
+    });
+  }
+
+  async view(target: string): Promise<RolloutView | null> {
+    const { journal, ports } = this.#core;
+    const id = (await journal.read('target', target))?.value.rollouts?.[0];
+    if (id === undefined) return null;
+    const [held, tx] = await Promise.all([journal.read('rollout', id), journal.read('transaction', id)]);
+    if (held === null || tx === null) return null;
+    const { base, candidate, policy, rules, shareOf, stage, decisions, begunAt } = held.value;
+    const now = moment(ports.clock);
+    const state = stateOf(held.value, tx.value);
+    const run = this.#actors.get(target)?.runs.get(id);
+    const waiting = state === 'promoted' ? null : (run?.waiting ?? null);
+    return {
+      transaction: id,
+      target,
+      base,
+      candidate,
+      policy,
+      rules,
+      shareOf,
+      stage,
+      revision: held.generation,
+      state,
+      ...counted(held.value, state, run, now),
+      waitingOn: waiting === null ? null : noteOf(waiting, now),
+      decisions: decisions.map((decision) => ({ ...decision, at: isoAt(decision.at) })),
+      refusal: 'why' in tx.value.state ? tx.value.state.why : (tx.value.result?.refusal ?? null),
+      since: isoAt(begunAt),
+    };
+  }
+
+  /** For a target's status: only a rollout that is at the head of its queue. */
+  async atWork(target: string): Promise<{ readonly staged?: RolloutView }> {
+    const record = this.#actors.get(target)?.record?.value;
+    const id = record?.rollouts?.[0];
+    const staged = id === undefined || id !== record?.queue[0] ? null : await this.view(target);
+    return staged === null ? {} : { staged };
+  }
+
+  async steer(steering: Steering): Promise<Outcome<SteeringReceipt>> {
+    const reload = (): void => this.#actors.get(steering.target)?.invalidate();
+    // A word whose answer was lost may have been taken.
+    const taken = await steer(this.#core, steering).catch((fault: unknown) => {
+      reload();
+      throw fault;
+    });
+    if (taken.ok ? !taken.value.repeated : taken.refusal.code === 'intake-uncertain') reload();
+    return taken;
+  }
+
+  /** What a command waits for that is queued behind a rollout, which may take days. */
+  behind(target: string): TransactionRun['waiting'] {
+    const head = this.#actors.get(target)?.head ?? null;
+    if (head === null || !isInStages(head)) return null;
+    const remedy = `idunn rollout abort ${target} ends it, idunn rollout advance --all ${target} promotes it`;
+    return { wait: wait(`the rollout ${head.id}, which is ahead`, remedy), since: head.since };
+  }
+
+  /** Tells a queued command of the rollout ahead: when it joins the queue, and when that rollout changes. */
+  tellQueued(event: EngineEvent): void {
+    const isRollout = event.event === 'progress' && event.step === 'rollout';
+    if (!isRollout && event.event !== 'queued') return;
+    const { at, target } = event;
+    const behind = this.behind(target);
+    if (behind === null) return;
+    const wait = noteOf(behind, moment(this.#core.ports.clock));
+    const queued = isRollout ? (this.#actors.get(target)?.record?.value.queue.slice(1) ?? []) : [event.transaction];
+    for (const transaction of queued) this.#core.emit({ event: 'wait', at, target, transaction, wait });
+  }
+}
+
+function stateOf(record: RolloutRecord, { state, result, ended }: TransactionRecord): RolloutState {
+  if (result?.outcome === 'admitted' || state.phase === 'draining' || state.phase === 'scaling') return 'promoted';
+  if (ended) return 'aborted';
+  return state.phase === 'aborting' || state.phase === 'returning' ? 'aborting' : record.state;
+}
+
+/** Only what the router has said lately is shown (I10). */
+function counted(
+  record: RolloutRecord,
+  state: RolloutState,
+  run: TransactionRun | undefined,
+  now: Moment,
+): Pick<RolloutView, 'share' | 'window'> {
+  const poll = run === undefined || state === 'promoted' ? null : lastPoll(run.effects.answers);
+  const isFresh = poll !== null && now.monotonicMs < poll.answeredMs + SHARE_TERM_MS;
+  if (!isFresh || poll.tally === null) return { share: 0, window: null };
+  const window = { elapsedMs: Math.round(poll.clock.elapsedMs), lengthMs: windowMs(record), ...countsIn(poll.tally) };
+  return { share: poll.tally.percent, window: poll.clock.window === record.window ? window : null };
+}

@@ -1,0 +1,44 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { EffectOf } from '../../decisions/steps/effects.ts';
+import type { RolloutEvidence } from '../../decisions/steps/evidence.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
+import type { Tally } from '../../ports/share-port.ts';
+import { isInStages, isShared, type TransactionRecord } from '../../records/transaction.ts';
+import type { EngineCore } from '../core.ts';
+import { endsTarget } from '../intake/intake.ts';
+
+/** `null` where the transaction can have no stages now, which costs no read. */
+export function readRollout(
+  { ports, journal }: EngineCore,
+  tx: TransactionRecord,
+  queue: readonly string[],
+  restartWaits: boolean,
+): Promise<RolloutEvidence> | null {
+  const { phase } = tx.state;
+  if (tx.request.kind !== 'up' || tx.staging === 'skipped') return null;
+  if ((phase !== 'warming' && phase !== 'activation-issued') || (ports.policies === undefined && !isShared(tx))) {
+    return null;
+  }
+  const canShare = ports.route.share !== undefined && ports.route.tally !== undefined;
+  return Promise.all([
+    ports.policies?.read(tx.target) ?? ({ kind: 'absent' } as const),
+    isShared(tx) ? journal.read('rollout', tx.id) : null,
+    ...(isInStages(tx) ? queue.slice(1) : []).map((id) => journal.read('transaction', id)),
+  ]).then(([policy, held, ...behind]) => {
+    const stop = behind.find((one) => one !== null && endsTarget(one.value.request))?.value;
+    return { policy, record: held?.value ?? null, canShare, restartWaits, stop };
+  });
+}
+
+/** Sets, renews or ends the share, and reads back what the router counts under it. */
+export async function share(
+  { route: port }: FleetPorts,
+  { route, order }: EffectOf<'share'>,
+): Promise<Outcome<Tally | null>> {
+  const shared = (await port.share?.(route, order)) ?? ok('shared');
+  if (!shared.ok) return shared;
+  const tally = (await port.tally?.(route)) ?? ({ kind: 'absent' } as const);
+  if (tally.kind === 'unknown') return refused(refusal('evidence-unknown', tally.because));
+  if ((tally.kind === 'absent') === (order === null)) return ok(tally.kind === 'seen' ? tally.value : null);
+  return refused(refusal('evidence-unknown', `${route} ${order === null ? 'still has a' : 'has no'} share`));
+}

@@ -1,0 +1,62 @@
+import type { Outcome, Refusal } from '@idunn/kernel';
+import type { Preconditions } from '../../records/preconditions.ts';
+import type { Requester } from '../../records/requester.ts';
+import type { RolloutDecision, RolloutRecord, SideCounts } from '../../records/rollout.ts';
+import type { WaitNote } from '../actor/wait-note.ts';
+
+export type { SideCounts };
+
+export type RolloutState = RolloutRecord['state'] | 'promoted' | 'aborting' | 'aborted';
+
+/** One rollout as people see it. Times are ISO 8601. Before its first stage a deployment has none. */
+export interface RolloutView
+  extends Pick<RolloutRecord, 'transaction' | 'target' | 'base' | 'candidate' | 'policy' | 'rules' | 'shareOf'> {
+  /** Changes with every change of the record. */
+  readonly revision: number;
+  readonly state: RolloutState;
+  /** Counted from 1. */
+  readonly stage: number;
+  /** Per cent of the traffic that the router was last seen to give the candidate; 0 outside the stages. */
+  readonly share: number;
+  /** What is counted now; `null` while nothing is. `elapsedMs` may exceed `lengthMs`. */
+  readonly window: {
+    readonly elapsedMs: number;
+    readonly lengthMs: number;
+    readonly candidate: SideCounts;
+    readonly incumbent: SideCounts;
+  } | null;
+  readonly waitingOn: WaitNote | null;
+  /** The oldest first. */
+  readonly decisions: readonly (Omit<RolloutDecision, 'at'> & { readonly at: string })[];
+  /** Why it is `aborting` or `aborted`. */
+  readonly refusal: Refusal | null;
+  readonly since: string;
+}
+
+export type Steering = Requester & {
+  readonly operationId: string;
+  readonly target: string;
+  readonly verb: 'pause' | 'resume' | 'advance' | 'abort';
+  /** With `advance`: past every stage, to the handover. */
+  readonly all?: boolean | undefined;
+  /** Taken only while the rollout has this revision; otherwise `state-changed`. */
+  readonly revision?: number | undefined;
+  readonly expect?: Preconditions;
+};
+
+/** The durable answer. An `advance` takes effect once its checks pass, which `view` shows. */
+export interface SteeringReceipt {
+  readonly operationId: string;
+  readonly target: string;
+  readonly verb: Steering['verb'];
+  readonly transaction: string;
+  readonly repeated: boolean;
+  readonly stateVersion: number;
+}
+
+export interface RolloutsApi {
+  /** The target's newest rollout, ended or not; `null` if it has had none. */
+  view(target: string): Promise<RolloutView | null>;
+  /** `abort` also ends a deployment that has not reached its first stage. */
+  steer(steering: Steering): Promise<Outcome<SteeringReceipt>>;
+}

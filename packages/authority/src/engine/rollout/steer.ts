@@ -1,0 +1,114 @@
+import { type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { whyNotWithdrawn } from '../../decisions/operator/withdrawing.ts';
+import { changeEntry, changeNote } from '../../decisions/rollout/changes.ts';
+import { steered } from '../../decisions/rollout/steering.ts';
+import type { OperationRecord } from '../../records/operation.ts';
+import { expectIn } from '../../records/preconditions.ts';
+import { isPastKeeping, noReceipts, withReceipt } from '../../records/receipts.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import type { RolloutRecord, SteerRequest } from '../../records/rollout.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
+import type { EngineCore } from '../core.ts';
+import { guardedBy, INTAKE_ATTEMPTS, noReceipt, repeated } from '../intake/intake.ts';
+import { guardsOf, whyChanged } from '../intake/preconditions.ts';
+import { put, type Versioned } from '../journal.ts';
+import { isoAt } from '../show.ts';
+import type { Steering, SteeringReceipt } from './rollouts-api.ts';
+
+/**
+ * One commit holds the receipt, the rollout and its history. It also rewrites the transaction, so that a move which the
+ * engine decided before this word cannot commit after it (I12).
+ */
+export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<SteeringReceipt>> {
+  const { journal, ports } = core;
+  const { operationId, target, verb, revision } = asked;
+  const by = requesterIn(asked);
+  const request: SteerRequest = {
+    kind: 'rollout',
+    verb,
+    ...(verb === 'advance' && asked.all === true ? { all: true } : {}),
+    ...(revision === undefined ? {} : { revision }),
+  };
+  for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    const head = (await journal.read('target', target))?.value.queue[0];
+    const tx = head === undefined ? null : await journal.read('transaction', head);
+    const held = head === undefined ? null : await journal.read('rollout', head);
+    const receipts = await journal.read('receipts', target);
+    const stale = asked.expect && (await whyChanged(journal, asked.expect, 'desired', target));
+    // Read last, because what the others show may be this very word, sent twice at once.
+    const known = await journal.read('operation', operationId);
+    if (known !== null) {
+      const again = repeated(known, { ...asked, request });
+      return again.ok ? ok(receiptOf(known, verb, true)) : again;
+    }
+    if (receipts !== null && isPastKeeping(receipts.value, operationId)) return noReceipt(operationId);
+    if (stale) return refused(stale);
+    if (tx?.value.request.kind !== 'up') return refused(refusal('no-rollout', `No rollout of ${target} is under way.`));
+    const why = whyNotSteered(tx.value, held, request);
+    if (why !== null) return refused(why);
+    const at = moment(ports.clock);
+    const word = { ...request, by: by.actor, operation: operationId, reason: by.reason };
+    const next = verb === 'abort' || held === null ? null : steered(held.value, { ...word, verb }, at);
+    if (next?.ok === false) return next;
+    const changed = next === null || next.value === held?.value ? null : next.value;
+    const transaction = tx.value.id;
+    const operation: OperationRecord = {
+      schema: 'idunn.operation/v1',
+      operation: operationId,
+      target,
+      ...by,
+      request,
+      transaction,
+      ahead: [],
+      at,
+      ...guardedBy(asked, false),
+    };
+    const withdrawal = verb === 'abort' ? { kind: 'cancel' as const, operation: operationId, ...by, at } : null;
+    const kept = withReceipt(receipts?.value ?? noReceipts(target), operationId);
+    const mutations: Mutation[] = [
+      put('operation', operationId, operation, 'absent'),
+      put('transaction', transaction, { ...tx.value, withdrawal }, tx.generation),
+      put('receipts', target, kept.next, receipts?.generation ?? 'absent'),
+      ...(kept.dropped === null ? [] : [put('operation', kept.dropped, null)]),
+      ...(changed === null ? [] : [put('rollout', transaction, changed)]),
+    ];
+    const body = { transaction, operation: operationId, request, ...expectIn(asked) };
+    const accepted = { kind: 'command.accepted', body };
+    const isNews = changed !== null && verb !== 'advance';
+    const lines = [accepted, ...(isNews ? [changeEntry(changed)] : [])];
+    const history = lines.map((line) => askedEntry(by, { ...line, subject: target, atMs: at.wallMs }));
+    const result = await journal.commit(mutations, history, guardsOf(asked, 'desired', target));
+    if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
+    if (result.kind === 'conflict') continue;
+    if (isNews) {
+      core.emit({ event: 'progress', at: isoAt(at), target, transaction, step: 'rollout', text: changeNote(changed) });
+    }
+    return ok(receiptOf({ value: operation, generation: result.generations[0] ?? result.stateVersion }, verb, false));
+  }
+  return refused(refusal('intake-uncertain', `The command ${operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+function whyNotSteered(
+  tx: TransactionRecord,
+  held: Versioned<RolloutRecord> | null,
+  { verb, revision }: SteerRequest,
+): Refusal | null {
+  const found = held?.generation ?? 0;
+  if (revision !== undefined && revision !== found) {
+    return refusal('state-changed', `The rollout's revision is ${found}, not ${revision}. Nothing was done.`);
+  }
+  if (verb === 'abort') return whyNotWithdrawn(tx, 'cancel');
+  if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in ${tx.state.phase}, and in no stage.`);
+  if (isInStages(tx) && tx.withdrawal === null) return null;
+  const isEnding = tx.withdrawal !== null || 'why' in tx.state;
+  return refusal('rollout-cannot-steer', `The rollout of ${tx.target} is being ${isEnding ? 'aborted' : 'promoted'}.`);
+}
+
+const receiptOf = ({ value, generation }: Versioned<OperationRecord>, verb: Steering['verb'], isRepeat: boolean) => ({
+  operationId: value.operation,
+  target: value.target,
+  verb,
+  transaction: value.transaction,
+  repeated: isRepeat,
+  stateVersion: generation,
+});

@@ -1,0 +1,116 @@
+import { type Evidence, unknown } from '@idunn/kernel';
+import type { StaticPlan } from '@idunn/release';
+import { whyLinkDiffers } from '../../decisions/site/flips.ts';
+import type { IncidentCode } from '../../model/incident-code.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { servedSite, type TargetRecord } from '../../records/target.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { EngineCore } from '../core.ts';
+import type { Causes } from '../incidents/incident-tracker.ts';
+import { isoAt } from '../show.ts';
+import { staticPlan } from './perform-site.ts';
+import type { StaticView } from './site-api.ts';
+
+/** No event tells that a link was replaced. What is amiss is read more often, so that its incident ends soon. */
+const LOOK_MS = { well: 30_000, amiss: 3_000 };
+/** After a boot, an upgrade or the file server's death, the driver brings the route back by itself. */
+const ROUTE_GRACE_MS = 15_000;
+const NO_DRIVER = unknown('this machine has no driver for static releases');
+
+const observed = (read: Evidence<string>): StaticView['served'] =>
+  read.kind === 'seen' ? { state: 'release', directory: read.value } : { state: read.kind, directory: null };
+
+/** A static release as its link and its route show it now (I4); `null` for a service, and while it is down. */
+export async function observeSite(
+  { ports, library }: EngineCore,
+  target: TargetRecord,
+): Promise<{ readonly view: StaticView; readonly route: StaticPlan['route']; readonly causes: Causes } | null> {
+  const flip = servedSite(target);
+  if (flip === null) return null;
+  const { directory, release, build, revision, carried } = flip;
+  const plan = await staticPlan(library, flip.plan);
+  const port = machineFor(ports, target.target).site;
+  const link = (await port?.link(plan)) ?? NO_DRIVER;
+  const served = plan.route === null ? null : ((await port?.served(plan)) ?? NO_DRIVER);
+  const named = link.kind === 'seen' && link.value.kind === 'release' ? link.value.id : null;
+  const differs = whyLinkDiffers(flip, plan, link);
+  const causes = new Map<IncidentCode, string>();
+  if (flip.unfinished !== undefined) {
+    causes.set('site-flip-unfinished', `${flip.transaction}: ${flip.unfinished.reason}`);
+  } else if (differs !== null) {
+    causes.set('site-link-unexpected', differs);
+  } else if (served !== null && (served.kind !== 'seen' || served.value !== directory)) {
+    const how = served.kind === 'seen' ? `answers from ${served.value}` : 'does not answer from a release';
+    causes.set('site-route-disagrees', `The route ${how}${served.kind === 'unknown' ? `: ${served.because}` : ''}.`);
+  }
+  const view: StaticView = {
+    directory,
+    release,
+    build,
+    revision,
+    carried,
+    flippedAt: isoAt(flip.flippedAt),
+    link: plan.site.currentLink,
+    linked: { state: link.kind === 'seen' ? link.value.kind : link.kind, directory: named },
+    endpoint: plan.route === null ? null : `${plan.route.listen.host}:${plan.route.listen.port}`,
+    served: served === null ? null : observed(served),
+  };
+  // A transaction that owns the target moves the link, and says itself what it waits on.
+  return { view, route: plan.route, causes: target.takenBy === null ? causes : new Map() };
+}
+
+/** Keeps the incidents of static releases. It only reads: the driver keeps a site served, and no continuity does. */
+export class SiteWatch {
+  readonly #core: EngineCore;
+  readonly #timers = new Map<string, () => void>();
+  /** Since when a target's route disagrees, monotonic milliseconds. */
+  readonly #disagrees = new Map<string, number>();
+
+  constructor(core: EngineCore) {
+    this.#core = core;
+  }
+
+  lookAt(actor: TargetActor | undefined): void {
+    if (actor === undefined || this.#core.stopped) return;
+    if (actor.record?.value.flips === undefined && !this.#timers.has(actor.target)) return;
+    void this.#read(actor).catch((fault: unknown) => {
+      this.#core.fault(fault, actor.target);
+      this.#lookIn(actor, LOOK_MS.well);
+    });
+  }
+
+  stop(): void {
+    for (const cancel of this.#timers.values()) cancel();
+  }
+
+  async #read(actor: TargetActor): Promise<void> {
+    const { record } = actor;
+    const site = record === null ? null : await observeSite(this.#core, record.value);
+    if (this.#core.stopped) return;
+    // A reading across a commit compares the link with a record that is out of date.
+    if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.amiss);
+    this.#report(actor.target, site?.causes ?? new Map());
+    this.#lookIn(actor, site === null ? null : site.causes.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);
+  }
+
+  #report(target: string, causes: Causes): void {
+    const { incidents, ports } = this.#core;
+    const [code, nowMs] = ['site-route-disagrees', ports.clock.monotonicMs()] as const;
+    const sinceMs = this.#disagrees.get(target) ?? nowMs;
+    if (causes.has(code)) this.#disagrees.set(target, sinceMs);
+    else this.#disagrees.delete(target);
+    if (causes.has(code) && nowMs < sinceMs + ROUTE_GRACE_MS)
+      incidents.report(target, new Map(), 'site', new Set([code]));
+    else incidents.report(target, causes, 'site');
+  }
+
+  #lookIn(actor: TargetActor, delayMs: number | null): void {
+    this.#timers.get(actor.target)?.();
+    this.#timers.delete(actor.target);
+    if (delayMs === null || this.#core.stopped) return;
+    this.#timers.set(
+      actor.target,
+      this.#core.ports.timers.after(delayMs, () => this.lookAt(actor)),
+    );
+  }
+}

@@ -1,0 +1,101 @@
+import { whyNotClaimed } from '../../decisions/region/home.ts';
+import { lastServed, onDuty } from '../../records/target.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import { type EngineCore, readOn } from '../core.ts';
+import type { Causes } from '../incidents/incident-tracker.ts';
+import { type StateCheck, whyUnread } from './state-check.ts';
+
+const LOOK_EVERY_MS = 2_000;
+/** Handovers use the same thread of the lease driver, so a round is spread out. In a large fleet it takes longer. */
+const SLICE = 10;
+const SLICE_EVERY_MS = 200;
+/** A disk may be slow for a moment. */
+const UNREADABLE_AFTER_MS = 6_000;
+const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
+
+/** Opens an incident when the state of a service is detached, replaced or mounted over. No event tells of that. */
+export class StateWatch {
+  readonly #core: EngineCore;
+  readonly #check: StateCheck;
+  /** Those with a state and a replica on duty. */
+  readonly #watched = new Set<TargetActor>();
+  /** Those whose look of an earlier round has not ended. */
+  readonly #busy = new Set<TargetActor>();
+  /** Since when a root cannot be read, in monotonic milliseconds. */
+  readonly #unreadSince = new WeakMap<TargetActor, number>();
+  #cancelTimer: (() => void) | null = null;
+
+  constructor(core: EngineCore, check: StateCheck) {
+    this.#core = core;
+    this.#check = check;
+  }
+
+  /** Looks now, and from then on in every round while the target is on duty. It never rejects. */
+  async lookAt(actor: TargetActor | undefined): Promise<void> {
+    if (actor === undefined || this.#core.stopped) return;
+    await this.#look(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));
+    this.#schedule();
+  }
+
+  /** For a status, which must not be older than its question. It does not wait for a machine that falls silent. */
+  async refresh(actor: TargetActor | undefined): Promise<void> {
+    if (actor === undefined || !this.#watched.has(actor)) return;
+    await readOn(this.#core, actor.target, () => this.lookAt(actor)).catch(() => undefined);
+  }
+
+  stop(): void {
+    this.#cancelTimer?.();
+  }
+
+  #schedule(): void {
+    if (this.#cancelTimer !== null || this.#watched.size === 0 || this.#core.stopped) return;
+    const slices = Math.ceil(this.#watched.size / SLICE);
+    const restMs = Math.max(SLICE_EVERY_MS, LOOK_EVERY_MS - (slices - 1) * SLICE_EVERY_MS);
+    this.#cancelTimer = this.#core.ports.timers.after(restMs, () => this.#round([...this.#watched]));
+  }
+
+  #round(due: readonly TargetActor[]): void {
+    const rest = due.slice(SLICE);
+    const { timers } = this.#core.ports;
+    this.#cancelTimer = rest.length === 0 ? null : timers.after(SLICE_EVERY_MS, () => this.#round(rest));
+    for (const actor of due.slice(0, SLICE)) {
+      if (this.#busy.has(actor) || !this.#watched.has(actor)) continue;
+      this.#busy.add(actor);
+      void this.lookAt(actor).then(() => this.#busy.delete(actor));
+    }
+    this.#schedule();
+  }
+
+  async #look(actor: TargetActor): Promise<void> {
+    const { ports, library, machines, incidents } = this.#core;
+    const { target } = actor;
+    const last = actor.record && lastServed(actor.record.value);
+    const plan = last && (library.planAtHand(last.plan) ?? (await library.plan(last.plan)));
+    const isOnDuty = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
+    if (plan?.state && isOnDuty()) this.#watched.add(actor);
+    else this.#watched.delete(actor);
+    // The data of a service whose home is elsewhere is the region's, which sets it aside.
+    if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
+      return incidents.report(target, new Map(), 'state');
+    }
+    // The look after a `down` still notes the stores as the program has left them.
+    const found = machines?.of(target)?.isHeard === false ? null : await this.#check.look(target, plan.state, 'watch');
+    if (this.#core.stopped) return;
+    const unread = isOnDuty() ? (found?.unread ?? null) : null;
+    if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
+    this.#unreadSince.delete(actor);
+    if (!isOnDuty()) return incidents.report(target, new Map(), 'state');
+    // Its machine is silent.
+    if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
+    incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
+  }
+
+  #reportUnread(actor: TargetActor, reason: string): void {
+    const nowMs = this.#core.ports.clock.monotonicMs();
+    const sinceMs = this.#unreadSince.get(actor) ?? nowMs;
+    this.#unreadSince.set(actor, sinceMs);
+    const isLasting = nowMs - sinceMs >= UNREADABLE_AFTER_MS;
+    const causes: Causes = new Map(isLasting ? [['lease-row-unreadable', reason]] : []);
+    this.#core.incidents.report(actor.target, causes, 'state', UNSURE);
+  }
+}

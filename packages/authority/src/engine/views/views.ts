@@ -1,0 +1,288 @@
+import { type Code, catalogue, type Evidence, moment } from '@idunn/kernel';
+import { type AnyPlan, driverNamesOf, type Plan, type Steward } from '@idunn/release';
+import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
+import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
+import type { IncidentCode } from '../../model/incident-code.ts';
+import { capabilitiesFor } from '../../ports/capabilities.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
+import type { Freeze } from '../../ports/freeze-port.ts';
+import { processesOf } from '../../ports/handle.ts';
+import type { LeaseRows } from '../../ports/lease-port.ts';
+import type { RouteMember } from '../../ports/route-port.ts';
+import { migrationView } from '../../records/migration.ts';
+import { type DesiredRecord, flipsOf, type TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { TargetActor } from '../actor/actor.ts';
+import type { StopView, TargetView } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import { lookAtMachine } from '../machines/look.ts';
+import { isoAt, isoAtMs, kindOf, noteOf } from '../show.ts';
+import { observeSite } from '../site/site-watch.ts';
+import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
+import { urlOf } from './route-url.ts';
+
+/** A target with no record yet: never deployed. What stops it is known all the same. */
+async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
+  const { freeze, hold, unread } = await stopsOn(core, target, null);
+  const since = isoAt(moment(core.ports.clock));
+  const causes = [...core.incidents.causes(target)]
+    .filter(([code]) => unread.every((one) => one.code !== code))
+    .map(([code, detail]) => ({ code, detail }));
+  return {
+    target,
+    desired: 'down',
+    generation: 0,
+    admitted: null,
+    ...awayOf(core, target, null),
+    incarnations: [],
+    lease: null,
+    route: null,
+    static: null,
+    rollout: null,
+    asked: null,
+    transaction: null,
+    queued: [],
+    continuity: { streak: 0, nextAttemptAt: null },
+    freezes: freeze,
+    hold,
+    incidents: [...causes, ...unread].map((one) => ({
+      ...one,
+      subject: target,
+      since,
+      remedy: catalogue[one.code].remedy,
+    })),
+  };
+}
+
+/** What could not be read when the status was asked for: told there, and not kept as an incident. */
+interface Unread {
+  readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable' | 'manager-unreachable';
+  readonly detail: string;
+  /** On the monotonic clock, where that is known. */
+  readonly sinceMs?: number | undefined;
+}
+
+const stopView = ({ by, reason, since, clearedBy }: Freeze): StopView => ({ by, reason, since, clearedBy });
+
+/** The stops on a target, each read now. */
+async function stopsOn(
+  { ports }: EngineCore,
+  target: string,
+  steward: Steward | null,
+): Promise<{ readonly freeze: TargetView['freezes']; readonly hold: TargetView['hold']; readonly unread: Unread[] }> {
+  const [freeze, hold] = await Promise.all([ports.freeze.read(target, steward), ports.freeze.readHold(target)]);
+  const unread: Unread[] = [];
+  if (freeze.kind === 'unknown') unread.push({ code: 'stop-unreadable', detail: freeze.because });
+  if (hold.kind === 'unknown') unread.push({ code: 'hold-unreadable', detail: hold.because });
+  return {
+    freeze: (freeze.kind === 'seen' ? [freeze.value, ...(freeze.value.also ?? [])] : []).map(stopView),
+    hold: hold.kind === 'seen' ? stopView(hold.value) : null,
+    unread,
+  };
+}
+
+async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<TargetView['asked']> {
+  const asked = { actor: desired.actor, ref: desired.ref, since: isoAt(desired.at) };
+  const operation = await journal.read('operation', desired.operation);
+  return operation?.value.request.kind === 'rollback' ? { ...asked, rollback: true } : asked;
+}
+
+async function lastFailureOf({ journal }: EngineCore, { restarts }: TargetActor) {
+  const { streak, waiting, lastIssued } = restarts;
+  if (streak === 0 || waiting === null || lastIssued === undefined) return {};
+  const issued = await journal.read('activation', lastIssued);
+  const restart = issued === null ? null : await journal.read('transaction', issued.value.transaction);
+  const lastFailure = restart?.value.result?.refusal ?? null;
+  return lastFailure === null ? {} : { lastFailure };
+}
+
+/** One target from records and live evidence; what cannot be read shows as null with an incident, never as a guess. */
+export async function targetView(core: EngineCore, actor: TargetActor | null, target: string): Promise<TargetView> {
+  const held = actor === null ? null : await core.journal.read('target', target);
+  if (actor === null || held === null) return neverRun(core, target);
+  const record = held.value;
+  const { ports } = core;
+  const now = moment(ports.clock);
+  const admitted = record.admitted;
+  const desired = await core.journal.read('desired', target);
+  const served = admitted ?? record.down?.last ?? null;
+  const plan = served === null ? null : await core.library.plan(served.plan);
+  // The data of a service that has left is the region's, which sets it aside.
+  const state = record.down?.left === true ? null : (plan?.state ?? null);
+  const contract = plan?.route ?? null;
+  const head = record.queue[0];
+  const shown = head ?? record.restart ?? undefined;
+  const run = shown === undefined ? undefined : actor.runs.get(shown);
+  const [flip] = flipsOf(record);
+  const site = flip === undefined ? null : await observeSite(core, record);
+  const steward = await stewardOf(
+    core,
+    run?.tx,
+    plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
+  );
+  const [{ rows, process, companions, managed, silence }, route, stops] = await Promise.all([
+    lookAtMachine(core, record, plan, state),
+    contract === null ? null : ports.route.read(contract.name),
+    stopsOn(core, target, steward),
+    core.lookAtState?.(target),
+  ]);
+  const unread: Unread[] = [...stops.unread, ...(silence === null ? [] : [silence])];
+  if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });
+  if (route?.kind === 'unknown' && contract?.proxy === undefined) {
+    unread.push({ code: 'route-unreadable', detail: route.because });
+  }
+  // A proxy that is away is no trouble of a target that is down.
+  if (admitted !== null && contract !== null && route !== null) unread.push(...routeTroubles(contract, route));
+  if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
+  if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
+  // What was just read of a site replaces what its watch saw earlier.
+  const known = [...core.incidents.causes(target)].filter(([code]) => !code.startsWith('site-'));
+  const causes = new Map<Code, string>([...known, ...actor.causes(), ...(site?.causes ?? [])]);
+  const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
+  const { waiting } = actor.restarts;
+  const routed = admitted === null ? (site?.route ?? null) : contract;
+  return {
+    target,
+    ...(routed === null ? {} : { url: urlOf(routed) }),
+    desired: desired?.value.desired ?? 'down',
+    generation: desired?.generation ?? 0,
+    admitted:
+      admitted === null
+        ? null
+        : {
+            incarnation: admitted.incarnation,
+            release: admitted.release,
+            build: admitted.build,
+            revision: admitted.revision,
+            activation: admitted.document.activation,
+            processes: process?.kind === 'seen' ? processesOf(process.value) : [],
+            ...companions,
+            admittedAt: isoAt(admitted.admittedAt),
+          },
+    ...downOf(record),
+    ...awayOf(core, target, admitted === null ? null : plan),
+    incarnations: incarnations(core, actor, admitted, process?.kind === 'absent' || silence !== null, now).map((one) =>
+      one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,
+    ),
+    lease: rows === null ? null : leaseOf(rows),
+    route:
+      route?.kind === 'seen' && contract !== null
+        ? {
+            endpoint: `${contract.listen.host}:${contract.listen.port}`,
+            ...(route.value.prefixes === undefined ? {} : { prefixes: route.value.prefixes }),
+            ...membersOf(route.value.members),
+            certificates: route.value.certificates.map(({ file, names, expiresAtMs }) => ({
+              file,
+              names,
+              expiresAt: expiresAtMs === null ? null : new Date(expiresAtMs).toISOString(),
+            })),
+          }
+        : null,
+    ...(plan === null ? {} : driversOf(ports, plan)),
+    static: site?.view ?? null,
+    rollout: admitted === null ? null : (plan?.rollout ?? null),
+    asked: desired === null ? null : await askedOf(core, desired.value),
+    transaction:
+      run === undefined
+        ? null
+        : {
+            id: run.tx.id,
+            kind: kindOf(run.tx),
+            actor: run.tx.actor,
+            phase: run.tx.state.phase,
+            since: isoAt(run.tx.since),
+            waitingOn: run.waiting === null ? null : noteOf(run.waiting, now),
+            ...migrationView(run.tx.migration),
+          },
+    queued: queued
+      .filter((one) => one !== null)
+      .map(({ value }) => ({ transaction: value.id, actor: value.actor, since: isoAt(value.intakeAt) })),
+    continuity: {
+      streak: actor.restarts.streak,
+      nextAttemptAt: waiting === null || waiting.attemptAtMs === null ? null : isoAtMs(waiting.attemptAtMs, now),
+      ...(await lastFailureOf(core, actor)),
+    },
+    freezes: stops.freeze,
+    hold: stops.hold,
+    incidents: [
+      ...[...causes].map(([code, detail]) => ({
+        code,
+        detail,
+        since: isoAt(core.incidents.since(target, code) ?? now),
+      })),
+      ...unread
+        .filter(({ code }) => !causes.has(code))
+        .map((one) => ({ ...one, since: one.sinceMs === undefined ? isoAt(now) : isoAtMs(one.sinceMs, now) })),
+    ].map(({ code, detail, since }) => ({ code, subject: target, since, detail, remedy: catalogue[code].remedy })),
+  };
+}
+
+function driversOf(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
+  const { target, launch, route } = plan;
+  if (launch.manager === undefined && route?.proxy === undefined && route?.firewall === undefined) return {};
+  const can = capabilitiesFor(ports, target, route);
+  const { holdsRequests, countsOpenRequests, identifiesMember } = can;
+  const names = driverNamesOf(plan);
+  const carried = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
+  // A manager's start is refused unless it has a control group of its own.
+  const provesAllProcessesGone = launch.manager !== undefined || can.provesAllProcessesGone;
+  return {
+    drivers: {
+      workload: { name: names.workload, provesAllProcessesGone },
+      route: route === null ? null : carried,
+      firewall: route?.firewall === true,
+    },
+  };
+}
+
+function awayOf({ ports }: EngineCore, target: string, admitted: Plan | null): Pick<TargetView, 'away'> {
+  const home = ports.home?.standing(target);
+  const away = admitted === null ? whyNotHome(target, home, false) : whyNotClaimed(target, home, admitted);
+  return away === null ? {} : { away };
+}
+
+function downOf(record: TargetRecord): Pick<TargetView, 'down'> {
+  const { down } = record;
+  if (down === undefined) return {};
+  const { last, at, tenant: _, ...by } = down;
+  return { down: { ...by, since: isoAt(at), revision: (last ?? flipsOf(record)[0])?.revision ?? null } };
+}
+
+/** Whose second freeze counts: of the deployment at work, as it was planned, else of what is admitted (I8). */
+export async function stewardOf(
+  { library }: { readonly library: Pick<EngineCore['library'], 'anyPlan'> },
+  tx: TransactionRecord | undefined,
+  admitted: AnyPlan | null,
+): Promise<Steward | null> {
+  const subject = tx === undefined ? null : (candidateOf(tx)?.subject ?? null);
+  const digest = subject?.plan ?? (tx !== undefined && 'plan' in tx.state ? tx.state.plan : null);
+  const plan = digest === null ? null : await library.anyPlan(digest);
+  return (plan ?? admitted)?.steward ?? null;
+}
+
+function leaseOf(rows: Evidence<LeaseRows>): TargetView['lease'] {
+  if (rows.kind !== 'seen') return null;
+  const list = Object.values(rows.value);
+  const highest = list.reduce((most, { epoch }) => Math.max(most, epoch), 0);
+  const named = list[0]?.activation ?? null;
+  if (list.length === 0 || highest === 0) return { epoch: 0, activation: null, state: 'none' };
+  if (named === null || !list.every(({ activation }) => activation === named)) {
+    return { epoch: highest, activation: null, state: 'revoked' };
+  }
+  return { epoch: highest, activation: named, state: 'held' };
+}
+
+/** A member that the proxy sends nothing to is not shown as one (I4). */
+function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView['route']>, 'members' | 'absent'> {
+  const shown = ({ incarnation, backend, socket }: RouteMember) => ({
+    incarnation,
+    backend: socket === undefined ? `${backend.host}:${backend.port}` : `unix:${socket}`,
+  });
+  const absent = members.flatMap((member) =>
+    member.absent === undefined ? [] : [{ ...shown(member), because: member.absent }],
+  );
+  return {
+    members: members.filter((member) => member.absent === undefined).map(shown),
+    ...(absent.length === 0 ? {} : { absent }),
+  };
+}

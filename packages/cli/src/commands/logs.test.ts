@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { logLines } from '@idunn/client/schemas';
+import { run } from '../run.ts';
+import { type CannedHandler, stage } from '../testing/stage.ts';
+
+const ENTRIES = 'GET /v1/targets/ghostlight/logs/entries';
+const AT = '2026-11-30T00:00:40.000Z';
+const END = { schema: 'idunn.log-end/v1', target: 'ghostlight', activation: 'act-1' };
+const entry = (line: string, more: object = {}): object => ({
+  ...END,
+  schema: 'idunn.log-line/v1',
+  line,
+  process: 'main',
+  writtenAfter: AT,
+  writtenBefore: AT,
+  ...more,
+});
+const sends =
+  (...entries: readonly object[]): CannedHandler =>
+  (_request, response) =>
+    void response.end(entries.map((one) => `${JSON.stringify(one)}\n`).join(''));
+
+test('logs shows the last lines of all processes, and names those that are not the main one', async (t) => {
+  const answer = sends(entry('one'), entry('two\r'), entry('three', { process: 'worker' }), END);
+  const { environment, out } = await stage(t, { [`${ENTRIES}?lines=2`]: answer });
+  assert.equal(await run(environment(['logs', 'ghostlight', '-n', '2'])), 0);
+  assert.deepEqual(out.splice(0), ['two\n', 'worker | three\n']);
+  assert.equal(await run(environment(['logs', 'ghostlight', '-n', '2', '--json'])), 0);
+  assert.deepEqual(logLines.parse(JSON.parse(out.join(''))).lines, ['two\r', 'three']);
+});
+
+test('with --grep, -n counts the matches that were there, and -f prints every later one', async (t) => {
+  const answer = sends(...['e1', 'e2', 'ok'].map((line) => entry(line)), END, entry('e3'), entry('ok'), entry('e4'));
+  const { environment, out } = await stage(t, { [`${ENTRIES}?follow=true`]: answer });
+  const words = ['logs', 'ghostlight', '-f', '-n', '1', '--grep', '^e\\d$'];
+  assert.equal(await run(environment(words)), 0);
+  assert.deepEqual(out.splice(0), ['e2\n', 'e3\n', 'e4\n']);
+  assert.equal(await run(environment([...words, '--json'])), 0);
+  assert.deepEqual(
+    out.map((line): unknown => JSON.parse(line)),
+    ['e2', 'e3', 'e4'].map((line) => entry(line)),
+  );
+});
+
+test('--since counts back from now, marks launches, and says how many lines may be older', async (t) => {
+  const rough = entry('maybe', { writtenAfter: '2026-11-29T00:00:00.000Z', activation: 'act-0' });
+  const asked = `${ENTRIES}?since=2026-11-30T00%3A00%3A30.000Z`;
+  const { environment, out, err } = await stage(t, { [asked]: sends(rough, entry('surely'), END) });
+  assert.equal(await run(environment(['logs', 'ghostlight', '--since', '30s'])), 0);
+  assert.deepEqual(out, ['maybe\n', 'surely\n']);
+  assert.match(err.join(''), /^--- launch act-1\n1 of these lines may be older/);
+});
+
+test('a wrong pattern, time or name is a usage error, and nothing is asked', async (t) => {
+  const { environment, asked } = await stage(t, {});
+  for (const word of ['--grep=(', '--since=yesterday', '--process=../x']) {
+    assert.equal(await run(environment(['logs', 'ghostlight', word])), 2, word);
+  }
+  assert.deepEqual(asked, []);
+});
+
+test('a log that the daemon breaks off ends with a failure that says so', async (t) => {
+  const breaks: CannedHandler = (_request, response) =>
+    response.write(`${JSON.stringify(END)}\n`, () => response.destroy());
+  const { environment, err } = await stage(t, { [`${ENTRIES}?lines=100&follow=true`]: breaks });
+  assert.equal(await run(environment(['logs', 'ghostlight', '-f'])), 1);
+  assert.match(err.join(''), /daemon-unreachable.*broke off the log/);
+});

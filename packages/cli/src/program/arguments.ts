@@ -1,0 +1,129 @@
+import { domainToASCII } from 'node:url';
+import type { Store } from '@idunn/client/init';
+import { InvalidArgumentError } from 'commander';
+import { storeOf } from '../init/store.ts';
+import { isMoment } from './when.ts';
+
+/*
+ * The words that commands take. Each is checked before anything is asked of anybody (F6): a parser answers what a word
+ * means, or says what it should have been.
+ */
+
+const matching =
+  (pattern: RegExp, should: string) =>
+  (text: string): string => {
+    if (!pattern.test(text)) throw new InvalidArgumentError(should);
+    return text;
+  };
+
+const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
+
+export const isTargetName = (text: string): boolean => NAME.test(text);
+export const targetName = matching(NAME, 'A target name has up to 63 characters: a-z, 0-9 and -.');
+export const accessName = matching(NAME, 'A key’s name has up to 63 characters: a-z, 0-9 and -.');
+export const machineName = matching(NAME, 'A machine’s name has up to 63 characters: a-z, 0-9 and -.');
+export const regionName = matching(NAME, 'A region’s name has up to 63 characters: a-z, 0-9 and -.');
+export const slotName = matching(NAME, 'A slot name has up to 63 characters: a-z, 0-9 and -.');
+export const subjectName = matching(
+  /^(?:profile:)?[a-z0-9][a-z0-9-]{0,62}$/,
+  'Expected a target or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
+);
+export const targetOrBatch = (text: string): string => (text.startsWith('batch:') ? text : targetName(text));
+/** Whom a takeover sets aside: an owner, or an activation. */
+export const standingName = matching(
+  /^(?:act-[\u0021-\u007e]{1,251}|[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9-]{0,62})$/,
+  'Expected FLEET/TARGET or an activation (act-…), as idunn up printed it.',
+);
+export const operationName = matching(
+  /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
+  'Expected up to 128 characters: A-Z, a-z, 0-9, dot, underscore, colon and -.',
+);
+export const reasonText = (text: string): string => {
+  const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  if (line === '' || line.length > 500) throw new InvalidArgumentError('Expected a reason of 1 to 500 characters.');
+  return line;
+};
+/** The daemon opens it. An empty word is usually a variable that was not set. */
+export const backupPath = matching(
+  /^(?!-?$)/,
+  'Expected a path: a backup does not pass through standard input or output.',
+);
+export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
+const pathPrefix = matching(
+  /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
+  'Expected a path such as /api, of letters, digits and -._~, without a last slash.',
+);
+export const pathPrefixes = (text: string, before: readonly string[] = []): readonly string[] => [
+  ...new Set([...before, pathPrefix(text)]),
+];
+export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
+/** A retained release, by the first digits of one of its ids. */
+export const retainedName = (text: string): string =>
+  matching(
+    /^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/,
+    'Expected at least 4 digits of a build, commit or release from idunn release list.',
+  )(text.toLowerCase());
+export const buildName = (text: string): string =>
+  matching(
+    /^(?:sha256:)?[0-9a-f]{4,64}$/,
+    'Expected at least 4 digits of a build from idunn release list.',
+  )(text.toLowerCase());
+export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Expected sha256: and 64 hexadecimal digits.');
+
+export const momentName = (text: string): string => {
+  if (!isMoment(text))
+    throw new InvalidArgumentError('Expected a duration (7d, 12h, 30m) or a date such as 2027-01-31.');
+  return text;
+};
+
+const wholeNumberWithin =
+  (most: number, should: string) =>
+  (text: string): number => {
+    const value = Number(text);
+    if (!Number.isInteger(value) || value < 1 || value > most) throw new InvalidArgumentError(should);
+    return value;
+  };
+
+export const wholeNumber = wholeNumberWithin(Number.POSITIVE_INFINITY, 'Expected a whole number above 0.');
+export const wholeNumberTo = (most: number) => wholeNumberWithin(most, `Expected a whole number from 1 to ${most}.`);
+export const replicaCount = wholeNumberWithin(
+  1_000,
+  'Expected a number of replicas from 1 on; idunn down stops them all.',
+);
+export const portNumber = wholeNumberTo(65_535);
+
+/** Several stores may be named, each with the option once. */
+export const stores = (text: string, before: readonly Store[] = []): readonly Store[] => {
+  const store = storeOf(text);
+  if (store === null)
+    throw new InvalidArgumentError('Expected [ID=]sqlite:FILE or [ID=]files:DIRECTORY, inside the state’s directory.');
+  if (before.some(({ id }) => id === store.id)) {
+    throw new InvalidArgumentError('Each store needs an id of its own: ID=sqlite:FILE or ID=files:DIRECTORY.');
+  }
+  return [...before, store];
+};
+
+/** As a binding holds it: in lower case, in ASCII, and without a last dot. */
+export function hostName(text: string): string {
+  if (text.includes('*'))
+    throw new InvalidArgumentError('A wildcard needs DNS-01, which Idunn does not do; give each name.');
+  const name = /[/:?#@\\]/.test(text) ? '' : domainToASCII(text).replace(/\.$/, '');
+  return matching(
+    /^(?=.{1,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
+    'Expected a host name such as shop.example.org.',
+  )(name);
+}
+
+export const hostNames = (text: string, before: readonly string[] = []): readonly string[] => [
+  ...new Set([...before, hostName(text)]),
+];
+
+export const processName = matching(NAME, 'A process or job name has up to 63 characters: a-z, 0-9 and -.');
+
+export const regularExpression = (text: string): RegExp => {
+  try {
+    return new RegExp(text);
+  } catch (error) {
+    throw new InvalidArgumentError(`${error instanceof Error ? error.message : 'Expected a regular expression'}.`);
+  }
+};

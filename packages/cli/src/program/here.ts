@@ -1,0 +1,28 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+
+/** Ends the description of an argument that `targetHere` can supply. */
+export const OR_HERE = '(default: the target of the recipe in this repository)';
+
+export const fullName = (command: Command): string =>
+  command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
+
+/** The target of a command that names none. Ends the command as a usage error unless there is exactly one. */
+export async function targetHere(environment: Environment, command: Command): Promise<string> {
+  const { recipesHere } = await import('../edge/recipes.ts');
+  const { from = '.' } = command.opts<{ from?: string }>();
+  const { targets = [], unreadable = [] } = (await recipesHere(resolve(environment.directory, from))) ?? {};
+  const [only, ...others] = targets;
+  if (only !== undefined && others.length === 0 && unreadable.length === 0) return only;
+  const example = `${fullName(command)} ${only ?? 'TARGET'}`;
+  const why =
+    unreadable[0] !== undefined
+      ? `${unreadable[0]}. Correct it, or name the target: ${example}`
+      : only === undefined
+        ? `no recipe is in a Git repository here. Run idunn init in one, or name the target: ${example}`
+        : `this repository has recipes for ${targets.join(', ')}. Name one: ${example}`;
+  const { printable } = await import('../render/print.ts');
+  const argument = command.registeredArguments[0]?.name();
+  return command.error(`error: missing required argument '${argument}': ${printable(why)}`);
+}

@@ -1,0 +1,394 @@
+import { Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { adoptCommand } from './adopt.ts';
+import {
+  hostNames,
+  momentName,
+  pathPrefixes,
+  portNumber,
+  processName,
+  regularExpression,
+  retainedName,
+  standingName,
+  stores,
+  subjectName,
+  targetName,
+  targetOrBatch,
+  urlPath,
+  wholeNumber,
+} from './arguments.ts';
+import { artifactOption } from './artifact-option.ts';
+import { backupCommands } from './backup.ts';
+import { isBatchId, isSeveral, more, onlyForOne, parallel } from './batch.ts';
+import { certificateCommands } from './certificate.ts';
+import { downCommands } from './down.ts';
+import { envCommands } from './env.ts';
+import { graphCommand } from './graph.ts';
+import { groupHelp } from './help.ts';
+import { OR_HERE, targetHere } from './here.ts';
+import { jobCommands } from './job.ts';
+import { authorizeCommand, keyCommands } from './key.ts';
+import { ladderCommands } from './ladder.ts';
+import { machineCommands } from './machine.ts';
+import { maintenanceCommands } from './maintenance.ts';
+import { offsiteCommands } from './offsite.ts';
+import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
+import { pageCommands } from './page.ts';
+import { noPreconditions } from './preconditions.ts';
+import { regionCommands } from './region.ts';
+import { releaseCommands } from './release.ts';
+import { accessCommands } from './remote.ts';
+import { rolloutCommands } from './rollout.ts';
+import { secretCommands } from './secret.ts';
+import { setupCommand } from './setup.ts';
+import { upgradeCommands } from './upgrade.ts';
+
+/** The whole command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. */
+export function program(environment: Environment, finish: Finish): Command {
+  const idunn = new Command('idunn')
+    .description('Deploys exact builds of stateful services, and never allows two writers.')
+    .option('--fleet <directory>', 'the directory that holds fleet.toml')
+    .option('--json', 'print JSON: one document, or one object per line')
+    .version('0.1.0', '--version', 'print the version')
+    .helpOption('-h, --help', 'print this help')
+    .configureHelp({ showGlobalOptions: true })
+    .showSuggestionAfterError()
+    .exitOverride();
+
+  idunn
+    .command('init')
+    .description('write a recipe and a binding for a repository, and explain each guess')
+    .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
+    .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
+    .option('--target <name>', 'the target’s name in the fleet', targetName)
+    .option('--port <port>', 'the port that clients connect to', portNumber)
+    .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
+    .option('--strip-prefix', 'the program gets the path without the prefix')
+    .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
+    .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
+    .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
+    .addOption(
+      new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([
+        'domain',
+        'health',
+        'embedded',
+        'prefix',
+      ]),
+    )
+    .addOption(
+      new Option('--builder <builder>', 'what builds it; by default the Dockerfile, if an engine answers').choices([
+        'dockerfile',
+        'stack',
+      ]),
+    )
+    .option('--embedded', 'the program embeds @idunn/workload')
+    .option('--push', 'name no origin: commits are pushed from a clone with up --from')
+    .option('--print', 'print the files instead of writing them')
+    .addOption(new Option('--overwrite', 'replace a recipe and a binding that differ').conflicts('print'))
+    .action(async (words: string[], _options, command: Command) => {
+      const { init } = await import('../commands/init.ts');
+      finish(await init(environment, words, command.optsWithGlobals()));
+    });
+  idunn
+    .command('daemon')
+    .description('run the daemon of the fleet')
+    .option('--detach', 'start it in the background and return when it answers')
+    .addOption(new Option('--systemd', 'be the main process of the unit that idunn setup writes').hideHelp())
+    .action(async (_options, command: Command) => {
+      const { daemon } = await import('../commands/daemon.ts');
+      finish(await daemon(environment, command.optsWithGlobals()));
+    });
+  withCommandOptions(
+    idunn
+      .command('up')
+      .description('deploy the newest commit that the binding admits, for targets or profiles')
+      .argument(
+        '[target-or-profile]',
+        `a target, or profile:NAME; providers that they lack come first ${OR_HERE}`,
+        subjectName,
+      )
+      .addArgument(more)
+      .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+      .addOption(artifactOption())
+      .option('--no-cache', 'run cached steps again, and replace their results')
+      .addOption(allowBreakingOption().conflicts('at'))
+      .addOption(
+        new Option('--new-state', 'give up a state that is gone: start empty, or on what is there now').conflicts('at'),
+      )
+      .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
+      .addOption(parallel)
+      .addOption(
+        new Option(
+          '--at <time>',
+          'deploy today’s commits later: 02:00, "2027-01-31 23:30", or with an offset',
+        ).conflicts('artifact'),
+      )
+      .option('--time-zone <zone>', 'the zone of --at, such as Europe/Oslo (default: this machine’s)')
+      .addOption(verbose),
+  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
+    const { at, timeZone } = command.opts<{ at?: string; timeZone?: string }>();
+    if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
+    const first = named ?? (await targetHere(environment, command));
+    const subjects = [first, ...others];
+    if (isSeveral(subjects) || at !== undefined) {
+      onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
+      const { batchCommand } = await import('../commands/batch.ts');
+      return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
+    }
+    const { up } = await import('../commands/up.ts');
+    finish(await up(environment, first, command.optsWithGlobals()));
+  });
+  idunn
+    .command('plan')
+    .description('print what up or rollback would do and how it differs from what runs; change nothing')
+    .argument(
+      '[target-or-profile]',
+      `a target; of several, or of profile:NAME, the order is printed ${OR_HERE}`,
+      subjectName,
+    )
+    .addArgument(more)
+    .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+    .addOption(
+      new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']),
+    )
+    .addOption(artifactOption().conflicts(['rollback', 'to']))
+    .addOption(new Option('--rollback', 'preview a rollback instead').conflicts('ref'))
+    .addOption(
+      new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),
+    )
+    .action(async (named: string | undefined, others: string[], _options, command: Command) => {
+      const first = named ?? (await targetHere(environment, command));
+      const subjects = [first, ...others];
+      if (isSeveral(subjects)) {
+        onlyForOne(command, 'artifact', 'rollback', 'to');
+        const { planBatch } = await import('../commands/batch.ts');
+        return finish(await planBatch(environment, subjects, command.optsWithGlobals()));
+      }
+      const { plan } = await import('../commands/plan.ts');
+      finish(await plan(environment, first, command.optsWithGlobals()));
+    });
+  releaseCommands(idunn, environment, finish);
+  rolloutCommands(idunn, environment, finish);
+  idunn
+    .command('status')
+    .description('show the health, commit and URL of each service, and any trouble')
+    .argument('[target]', 'a target, or batch:ID', targetOrBatch)
+    .option('-w, --watch', 'update the display on every change')
+    .option('--verbose', 'on a terminal, also show processes, lease, route, probes and Idunn’s own observer')
+    .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
+      if (isBatchId(target)) {
+        const { aboutBatch } = await import('../commands/batch.ts');
+        return finish(await aboutBatch(environment, watch ? 'watch' : 'show', target, command.optsWithGlobals()));
+      }
+      const { status } = await import('../commands/status.ts');
+      finish(await status(environment, target, command.optsWithGlobals()));
+    });
+  idunn
+    .command('history')
+    .description('show what happened to the fleet, a target or a transaction: who asked, why, and the outcome')
+    .argument('[subject]', 'a target or a transaction id')
+    .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
+    .option('--full', 'show every entry, not one line for each thing that happened')
+    .action(async (subject: string | undefined, _options, command: Command) => {
+      const { history } = await import('../commands/history.ts');
+      finish(await history(environment, subject, command.optsWithGlobals()));
+    });
+  idunn
+    .command('logs')
+    .description('show the logs of a target’s most recent launch')
+    .argument('[target]', `a target ${OR_HERE}`, targetName)
+    .option('-f, --follow', 'keep printing new lines')
+    .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
+    .option('--since <when>', 'show every launch from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
+    .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
+    .option(
+      '--process <name>',
+      'show one process or job (the service is main), or a failed build or rehearsal',
+      processName,
+    )
+    .option('--replica <number>', 'show only one replica', wholeNumber)
+    .option('--previous', 'show the launch before the most recent, such as one that crashed')
+    .option('--raw', 'keep colours and other control characters')
+    .addOption(
+      new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),
+    )
+    .action(async (named: string | undefined, { access }: { access?: boolean }, command: Command) => {
+      const target = named ?? (await targetHere(environment, command));
+      if (access === true) {
+        const { accessLog } = await import('../commands/access-log.ts');
+        return finish(await accessLog(environment, target, command.optsWithGlobals()));
+      }
+      const { logs } = await import('../commands/logs.ts');
+      finish(await logs(environment, target, command.optsWithGlobals()));
+    });
+  idunn
+    .command('exec')
+    .description('run a command, or a shell, as a target’s process runs; its state is read-only')
+    .argument('<target>', 'a target', targetName)
+    .argument('[command...]', 'after --: the command; a shell without one')
+    .option('--with-lease', 'let it write the state, as one of the serving processes; a fence ends it')
+    .addOption(reason)
+    .action(async (target: string, words: string[], _options, command: Command) => {
+      const { execute } = await import('../commands/exec.ts');
+      finish(await execute(environment, target, words, command.optsWithGlobals()));
+    });
+  idunn
+    .command('inspect')
+    .description('show the details of a target, transaction, release or incarnation')
+    .argument('<id>', 'a target, a transaction id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
+    .action(async (id: string, _options, command: Command) => {
+      if (isBatchId(id)) {
+        const { aboutBatch } = await import('../commands/batch.ts');
+        return finish(await aboutBatch(environment, 'show', id, command.optsWithGlobals()));
+      }
+      const { inspect } = await import('../commands/inspect.ts');
+      finish(await inspect(environment, id, command.optsWithGlobals()));
+    });
+  idunn
+    .command('verify')
+    .description('verify the admitted release, from its files to the running process')
+    .argument('<target>', 'a target', targetName)
+    .option('--source', 'also check the tree and recipe against the origin’s commit')
+    .action(async (target: string, _options, command: Command) => {
+      const { verify } = await import('../commands/verify.ts');
+      finish(await verify(environment, target, command.optsWithGlobals()));
+    });
+  withCommandOptions(
+    idunn
+      .command('takeover')
+      .description('take a target’s state over from another owner or an unrecorded activation')
+      .argument('<target>', 'a target', targetName)
+      .option(
+        '--confirm <name>',
+        'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop',
+        standingName,
+      ),
+  ).action(async (target: string, _options, command: Command) => {
+    const { takeover } = await import('../commands/takeover.ts');
+    finish(await takeover(environment, target, command.optsWithGlobals()));
+  });
+  withCommandOptions(
+    idunn
+      .command('restart')
+      .description('start a new process of the running release and switch to it')
+      .argument('[target-or-profile]', `a target, or profile:NAME; providers go first ${OR_HERE}`, subjectName)
+      .addArgument(more)
+      .addOption(parallel)
+      .addOption(verbose),
+  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
+    const first = named ?? (await targetHere(environment, command));
+    const subjects = [first, ...others];
+    if (isSeveral(subjects)) {
+      const { batchCommand } = await import('../commands/batch.ts');
+      return finish(await batchCommand(environment, 'restart', subjects, command.optsWithGlobals()));
+    }
+    const { restart } = await import('../commands/restart.ts');
+    finish(await restart(environment, first, command.optsWithGlobals()));
+  });
+  for (const [kind, what] of [
+    ['cancel', 'cancel a transaction that has not yet fenced the incumbent, or a batch'],
+    ['expire', 'time out the current phase now (from warming to route-observed)'],
+  ] as const) {
+    withCommandOptions(
+      idunn.command(kind).description(what).argument('<transaction>', 'its id, as idunn status shows it'),
+    ).action(async (transaction: string, _options, command: Command) => {
+      if (kind === 'cancel' && isBatchId(transaction)) {
+        noPreconditions(command, 'a batch');
+        const { aboutBatch } = await import('../commands/batch.ts');
+        return finish(await aboutBatch(environment, kind, transaction, command.optsWithGlobals()));
+      }
+      const { withdraw } = await import('../commands/restart.ts');
+      finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
+    });
+  }
+  setupCommand(idunn, environment, finish);
+  downCommands(idunn, environment, finish);
+  for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
+  idunn
+    .command('incidents')
+    .description('list the open incidents')
+    .argument('[target]', 'show only this target')
+    .option('--all', 'include closed incidents')
+    .action(async (target: string | undefined, _options, command: Command) => {
+      const { incidents } = await import('../commands/incidents.ts');
+      finish(await incidents(environment, target, command.optsWithGlobals()));
+    });
+  idunn
+    .command('doctor')
+    .description('check the machine and the fleet’s files for problems')
+    .action(async (_options, command: Command) => {
+      const { doctor } = await import('../commands/doctor.ts');
+      finish(await doctor(environment, command.optsWithGlobals()));
+    });
+  backupCommands(idunn, environment, finish);
+  offsiteCommands(idunn, environment, finish);
+  adoptCommand(idunn, environment, finish);
+  upgradeCommands(idunn, environment, finish);
+  regionCommands(idunn, environment, finish);
+  machineCommands(idunn, environment, finish);
+  authorizeCommand(idunn, environment, finish);
+  certificateCommands(idunn, environment, finish);
+  jobCommands(idunn, environment, finish);
+  pageCommands(idunn, environment, finish);
+  graphCommand(idunn, environment, finish);
+  keyCommands(idunn, environment, finish);
+  envCommands(idunn, environment, finish);
+  maintenanceCommands(idunn, environment, finish);
+  secretCommands(idunn, environment, finish);
+  accessCommands(idunn, environment, finish);
+  ladderCommands(idunn, environment, finish);
+  completionCommands(idunn, environment, finish);
+  groupHelp(idunn);
+  return idunn;
+}
+
+const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
+
+function stopCommands(idunn: Command, environment: Environment, finish: Finish, kind: 'freeze' | 'hold'): void {
+  const stop = idunn.command(kind).description(`suspend or resume ${STOPPED[kind]}`);
+  for (const [verb, what] of [
+    ['engage', `stop ${STOPPED[kind]} before their next irreversible step`],
+    ['clear', `resume ${STOPPED[kind]}, or replace an unreadable record`],
+    ['status', 'show who suspended them, why and when'],
+  ] as const) {
+    const command = stop
+      .command(verb)
+      .description(what)
+      .argument('[target]', 'a target; use --fleet instead for all targets', targetName)
+      .addOption(new Option('--whole-fleet').hideHelp())
+      .option('--store <file>', 'use this record file directly, without a fleet or a daemon')
+      .option('--target-id <id>', 'with --store: the record’s target', targetName)
+      .option('--owner-user <login>', 'with --store: who owns the record, if not you')
+      .action(async (target: string | undefined, _options, self: Command) => {
+        const { changeStop } = await import('../commands/stop.ts');
+        finish(await changeStop(environment, kind, verb, target, self.optsWithGlobals()));
+      });
+    if (verb === 'engage') command.requiredOption('--reason <text>', 'the reason, shown to anyone who is blocked');
+    if (verb === 'clear') command.option('--reason <text>', 'the reason to record');
+  }
+}
+
+function completionCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('completion')
+    .description('print the completion script of a shell')
+    .addArgument(idunn.createArgument('<shell>', 'bash, zsh or fish').choices(['bash', 'zsh', 'fish']))
+    .action(async (shell: string) => {
+      const { completion } = await import('../commands/completion.ts');
+      finish(completion(environment, idunn, shell as 'bash' | 'zsh' | 'fish'));
+    });
+  idunn
+    .command('__targets', { hidden: true })
+    .description('the targets of the fleet, one a line, for completion scripts')
+    .action(async (_options, command: Command) => {
+      const { listTargets } = await import('../commands/completion.ts');
+      finish(await listTargets(environment, command.optsWithGlobals(), false));
+    });
+  idunn
+    .command('__subjects', { hidden: true })
+    .description('the profiles and targets of the fleet, one a line, for completion scripts')
+    .action(async (_options, command: Command) => {
+      const { listTargets } = await import('../commands/completion.ts');
+      finish(await listTargets(environment, command.optsWithGlobals(), true));
+    });
+}

@@ -1,0 +1,31 @@
+import { resolve } from 'node:path';
+import { refusal } from '@idunn/kernel';
+import { type Command, CommanderError } from 'commander';
+import { refuse, useSocket } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { worksRemotely } from '../remote/reach.ts';
+import { TENANT_COMMANDS } from '../tenant.ts';
+import type { Finish } from './options.ts';
+import { ANSWERED, givenOptions, wordsOf } from './remote.ts';
+
+/** `--socket`: asks as a tenant, or refuses the command before it has touched anything. */
+export function socketOption(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn.option('--socket <path>', 'act as a tenant, over its socket; the fleet’s files are not read');
+  idunn.hook('preAction', (_idunn, action) => {
+    const options = idunn.opts<{ socket?: string; host?: unknown; fleet?: string; json?: boolean }>();
+    const path = options.socket ?? (environment.variable('IDUNN_SOCKET') || undefined);
+    const by = options.socket === undefined ? 'IDUNN_SOCKET' : '--socket';
+    const command = wordsOf(action).join(' ');
+    if (path === undefined || command === 'completion' || command.startsWith('__')) return;
+    if ((options.host ?? options.fleet ?? (environment.variable('IDUNN_HOST') || undefined)) !== undefined) {
+      idunn.error(`error: ${by} cannot be used with --fleet, --host or IDUNN_HOST`);
+    }
+    // What works through --host names no file of the daemon's either.
+    if (TENANT_COMMANDS.has(command) && worksRemotely(command, givenOptions(action))) {
+      return useSocket(environment, { directory: resolve(environment.directory, path), by });
+    }
+    const reason = `This form of idunn ${command} is not for a tenant, and ${by} names a tenant’s socket.`;
+    finish(refuse(environment, options.json ?? false, refusal('operator-only', reason)));
+    throw new CommanderError(0, ANSWERED, '');
+  });
+}

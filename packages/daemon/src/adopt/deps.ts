@@ -1,0 +1,14 @@
+import type { EngineApi } from '@idunn/authority';
+import type { AdoptionRequest } from '@idunn/client';
+import type { Ground } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
+import type { Rehearsed } from './rehearsed.ts';
+
+export interface AdoptionMeans {
+  readonly ground: Ground;
+  readonly drivers: Drivers;
+  readonly engine: EngineApi;
+  readonly rehearsed: Rehearsed;
+}
+
+export type RequestOf<Action> = Extract<AdoptionRequest, { action: Action }>;

@@ -1,0 +1,45 @@
+import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { BlobBucket, Claim, RegionMember } from '@idunn/region';
+import type { Ground } from '../../context.ts';
+import type { Drivers } from '../../drivers.ts';
+import { NotKept } from './files.ts';
+
+export interface PackagesOptions {
+  readonly ground: Ground;
+  readonly drivers: Pick<Drivers, 'mover' | 'readSecret'> & {
+    readonly acme: Pick<Drivers['acme'], 'text' | 'take'>;
+    readonly router: Pick<Drivers['router'], 'reloadCertificates'>;
+  };
+  readonly bucket: BlobBucket;
+  /** As they were last read. */
+  readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];
+  readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'wanted'>[];
+}
+
+export const claimOf = ({ claims }: PackagesOptions, service: string) =>
+  claims().find((claim) => claim.service === service);
+
+export const ownName = ({ ground }: PackagesOptions): string => ground.fleet.last.fleet.region?.machine ?? '';
+
+export const isHome = (site: PackagesOptions, service: string): boolean =>
+  claimOf(site, service)?.home?.member === ownName(site);
+
+export const unreachable = (doing: string, because: string): Outcome<never> =>
+  refused(refusal('bucket-unreachable', `${doing}: ${because}.`));
+
+/** Of an object that has to be there. */
+export function required<T>(key: string, found: Evidence<T>): Outcome<T> {
+  if (found.kind === 'seen') return ok(found.value);
+  if (found.kind === 'unknown') return unreachable(`${key} was not read`, found.because);
+  return refused(refusal('package-missing', `The bucket has no ${key}.`));
+}
+
+/** A disk that refuses is an answer; anything else that is thrown is a fault of ours. */
+export async function orNotKept<T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof NotKept || (error instanceof Error && 'syscall' in error))) throw error;
+    return refused(refusal('package-not-kept', `${error.message}.`));
+  }
+}

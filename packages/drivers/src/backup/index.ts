@@ -1,9 +1,0 @@
-export { runCopier } from '../copy/run-copier.ts';
-export type { CopySite } from '../copy/run-program.ts';
-export { CLAIM_FILE, syncDirectory } from '../sqlite-lease/claim-file.ts';
-export { assembleBackup } from './assemble.ts';
-export { type BackupFile, type BackupListing, fileNameOf, listBackups } from './directory.ts';
-export { type BackupDriver, createBackupDriver } from './driver.ts';
-export { type BackupManifest, hasSoundDatabases } from './manifest.ts';
-export { isObstacle } from './obstacles.ts';
-export { runArchiver } from './run-archiver.ts';

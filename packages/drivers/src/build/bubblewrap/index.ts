@@ -1,0 +1,3 @@
+export { type Bubblewrap, findBubblewrap, findProgram } from '../../system/sandbox/find.ts';
+export { type BubblewrapRunnerOptions, createBubblewrapRunner } from './runner.ts';
+export { type SandboxAbilities, type SandboxTrial, trySandbox } from './try.ts';

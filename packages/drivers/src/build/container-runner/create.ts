@@ -1,0 +1,20 @@
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { ContainerEngine, ContainerSpec } from '../../runtime/containers/index.ts';
+
+const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
+
+/** An engine that cannot hold a limit drops it, with no more than a warning. */
+export async function createLimited(
+  engine: ContainerEngine,
+  name: string,
+  spec: ContainerSpec,
+): Promise<Outcome<unknown>> {
+  const created = await engine.create(name, spec);
+  const made = created.ok ? await engine.inspect(name) : created;
+  if (!made.ok) return made;
+  const isDropped = (field: string): boolean =>
+    field in spec.HostConfig && spec.HostConfig[field] !== made.value?.HostConfig[field];
+  const [, limit] = Object.entries(LIMITS).find(([field]) => isDropped(field)) ?? [];
+  if (limit === undefined) return made;
+  return refused(refusal('limit-not-enforceable', `The container engine cannot enforce the limit ${limit}.`));
+}

@@ -1,0 +1,28 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeDirectory, placePrivate, removeEmpty, unlinkIfThere } from '../../system/files.ts';
+
+/** A directory and a file in a stage, both empty. They are made before the container and removed after it. */
+type StageRecord = Readonly<Record<'directory' | 'file', string>>;
+
+const recordIn = (stage: string): StageRecord => ({
+  directory: join(stage, 'container'),
+  file: join(stage, 'container.file'),
+});
+
+/** Where the record is missing, no container is left. */
+export const hasRecord = (stage: string): boolean => existsSync(recordIn(stage).directory);
+
+/** They also serve as covers. A file system in memory would not do: Podman copies into it what it covers. */
+export async function makeRecord(stage: string): Promise<StageRecord> {
+  const record = recordIn(stage);
+  await makeDirectory(record.directory);
+  await placePrivate(record.file, '');
+  return record;
+}
+
+export async function removeRecord(stage: string): Promise<void> {
+  const { directory, file } = recordIn(stage);
+  await unlinkIfThere(file);
+  await removeEmpty(directory);
+}

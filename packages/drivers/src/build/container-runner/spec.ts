@@ -1,0 +1,62 @@
+import { join, relative } from 'node:path';
+import type { ContainerGrant } from '@idunn/release';
+import { type ContainerSpec, confined } from '../../runtime/containers/index.ts';
+import { ownNode } from '../../runtime/containers/own-node.ts';
+import { groupsOf } from '../../system/linux/devices.ts';
+import { egressShown, throughEgress } from '../bubblewrap/egress/inside.ts';
+import type { Egress } from '../bubblewrap/egress/proxy.ts';
+import { PLACES } from '../bubblewrap/places.ts';
+import { covers, type Shown } from '../bubblewrap/view.ts';
+import { environmentInside, limitsBeside } from '../runner/confined.ts';
+import type { StepSite } from '../runner/confinement.ts';
+import { makeRecord } from './record.ts';
+
+interface Surroundings extends Pick<ContainerSpec, 'Image' | 'User' | 'Labels'> {
+  readonly egress: Egress | null;
+  readonly hidden: readonly string[];
+}
+
+/** I11: of the recipe, only the words of the step and its directory get in here. */
+export async function specOf(site: StepSite<ContainerGrant>, surroundings: Surroundings): Promise<ContainerSpec> {
+  const { egress, hidden, ...named } = surroundings;
+  const { grant, paths, tree, request } = site;
+  const { devices = [] } = grant;
+  const forwarder = egress === null ? { shown: [], words: [] } : forwarderIn(egress.socket);
+  const view = grant.mounts.map((mount): Shown => ({ kind: 'read-only', ...mount }));
+  const empty = await makeRecord(paths.root);
+  const readOnly = [...view, ...(await covers(view, hidden)), ...forwarder.shown].flatMap((shown) =>
+    shown.kind === 'link'
+      ? []
+      : { source: shown.kind === 'cover' ? empty[shown.what] : shown.source, destination: shown.destination },
+  );
+  const mounts = [
+    { source: tree, destination: PLACES.tree, writable: true },
+    { source: paths.home, destination: PLACES.home, writable: true },
+    { source: paths.temporary, destination: PLACES.temporary, writable: true },
+    { source: paths.inputs, destination: PLACES.inputs, writable: false },
+    ...readOnly.map((mount) => ({ ...mount, writable: false })),
+  ];
+  return {
+    ...named,
+    // With an entry point of ours, neither the image's own nor its command is used.
+    Entrypoint: [...forwarder.words, site.program, ...request.step.argv.slice(1)],
+    Env: Object.entries(environmentInside(site)).map(([name, value]) => `${name}=${value}`),
+    WorkingDir: join(PLACES.tree, relative(tree, site.directory)),
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      ...confined({ network: 'none', mounts, devices, limits: limitsBeside(0, grant) }),
+      // `/tmp` is the stage's, kept from step to step.
+      Tmpfs: {},
+      GroupAdd: (await groupsOf(devices)).map(String),
+      // Output may hold secrets, and may flood a disk while no daemon reads it.
+      LogConfig: { Type: 'none' },
+    },
+  };
+}
+
+/** The sandbox's forwarder, without its Node: an image may lack the libraries for that one. */
+export function forwarderIn(socket: string): { readonly shown: readonly Shown[]; readonly words: readonly string[] } {
+  const { words, mounts } = ownNode();
+  const node = mounts.map(({ source, destination }): Shown => ({ kind: 'read-only', source, destination }));
+  return { shown: [...node, ...egressShown(socket).slice(1)], words: [...words, ...throughEgress.slice(1)] };
+}

@@ -1,0 +1,61 @@
+import { PassThrough } from 'node:stream';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import type { ContainerGrant } from '@idunn/release';
+import type { ContainerEngine } from '../../runtime/containers/index.ts';
+import type { Egress } from '../bubblewrap/egress/proxy.ts';
+import type { StartedStep } from '../runner/confinement.ts';
+import type { Ended } from '../runner/judge.ts';
+
+interface MadeContainer {
+  readonly engine: ContainerEngine;
+  readonly name: string;
+  readonly egress: Egress | null;
+  /** Kills it, and removes it with all that was made for it. */
+  readonly remove: () => Promise<Outcome<unknown>>;
+}
+
+const KILLED = 137;
+/** How long after a container's end the engine may take to hand over the rest of its output. */
+const OUTPUT_MS = 30_000;
+
+/** Starts a container that is made, and follows it as a step. */
+export async function startStep(
+  { limits }: ContainerGrant,
+  { engine, name, egress, remove }: MadeContainer,
+  timers: Timers,
+): Promise<Outcome<StartedStep>> {
+  const over = new AbortController();
+  const stdout = new PassThrough();
+  const attached = await engine.attach(name, (bytes) => void stdout.write(bytes), over.signal);
+  if (!attached.ok) return attached;
+  const started = await engine.start(name);
+  if (!started.ok) {
+    over.abort();
+    return started;
+  }
+  const waited = engine.wait(name, over.signal);
+  return ok({
+    child: { stdout, stderr: null },
+    exit: waited.then(
+      (code): Ended => ({ code: code.ok ? code.value : null, by: code.ok ? null : 'SIGKILL', error: null }),
+    ),
+    // The wait ends, and `cleared` follows at once.
+    kill: () => over.abort(),
+    async cleared() {
+      const code = await waited;
+      await attached.value.read.finally(timers.after(code.ok ? OUTPUT_MS : 0, () => over.abort()));
+      stdout.end();
+      const removed = await remove();
+      // Podman does not always say that memory was the cause.
+      const isShort = code.ok && code.value === KILLED && limits.memoryBytes !== null;
+      const memory = isShort ? `It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.` : null;
+      const answer = removed.ok ? code : removed;
+      return {
+        contacted: egress?.contacted() ?? [],
+        note: answer.ok ? (memory ?? egress?.refused() ?? null) : answer.refusal.reason,
+        stuck: !removed.ok,
+        ended: (exit) => exit,
+      };
+    },
+  });
+}

@@ -1,0 +1,95 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ContainerGrant, DockerfileGrant } from '@idunn/release';
+import { ContainerEngine, type ContainerSpec } from '../../runtime/containers/index.ts';
+import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
+import { STEP_USER } from '../bubblewrap/places.ts';
+import { startBuild } from '../dockerfile/build.ts';
+import { giveStage } from '../runner/confined.ts';
+import type { Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import { createLimited } from './create.ts';
+import type { ContainerRunnerOptions } from './options.ts';
+import { removeRecord } from './record.ts';
+import { specOf } from './spec.ts';
+import { startStep } from './start.ts';
+
+type Site = StepSite<ContainerGrant>;
+
+/** By the directory of the stages, which no two fleets share, and by the run. */
+const LABELS = { stages: 'idunn.stages', run: 'idunn.step' } as const;
+
+/** The containers of this daemon's steps. */
+export class StepContainers implements Confinement<ContainerGrant | DockerfileGrant> {
+  readonly #options: ContainerRunnerOptions;
+  readonly #running = new Set<string>();
+
+  constructor(options: ContainerRunnerOptions) {
+    this.#options = options;
+  }
+
+  /** What an engine that is away cannot remove now goes before the next step. */
+  async removeLeftovers(): Promise<void> {
+    const engine = new ContainerEngine(await this.#options.socket());
+    const listed = await engine.list({ [LABELS.stages]: this.#options.stages });
+    for (const { Id, Labels } of listed.ok ? listed.value : []) {
+      if (!this.#running.has(Labels[LABELS.run] ?? '')) await engine.remove(Id);
+    }
+  }
+
+  async start({ grant, ...site }: StepSite<ContainerGrant | DockerfileGrant>): Promise<Outcome<StartedStep>> {
+    const engine = new ContainerEngine(await this.#options.socket());
+    await this.removeLeftovers();
+    if (grant.kind === 'container') return this.#startProgram({ ...site, grant }, engine);
+    const { stages, uid, timers } = this.#options;
+    const { requestId } = site.request;
+    this.#running.add(requestId);
+    const labels = { [LABELS.stages]: stages, [LABELS.run]: requestId };
+    return startBuild(
+      { ...site, grant },
+      { engine, stages, uid, timers, labels, ended: () => this.#running.delete(requestId) },
+    );
+  }
+
+  async #startProgram(site: Site, engine: ContainerEngine): Promise<Outcome<StartedStep>> {
+    const { grant, paths, request } = site;
+    const image = await engine.ensureImage(grant.image, site.signal);
+    if (!image.ok) return site.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
+    const name = `idunn-${request.requestId}`;
+    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, site.line);
+    this.#running.add(request.requestId);
+    const remove = async (): Promise<Outcome<unknown>> => {
+      const removed = await engine.remove(name);
+      this.#running.delete(request.requestId);
+      await egress?.close();
+      if (removed.ok) await removeRecord(paths.root);
+      return removed;
+    };
+    const spec = await this.#prepare(site, engine, image.value.Id, egress);
+    const made = spec.ok ? await createLimited(engine, name, spec.value) : spec;
+    const started = made.ok ? await startStep(grant, { engine, name, egress, remove }, this.#options.timers) : made;
+    if (started.ok) return started;
+    await remove();
+    if (started.refusal.code !== 'container-engine-refused') return started;
+    return refused(
+      refusal('step-not-started', `Step ${request.step.id} could not be started. ${started.refusal.reason}`),
+    );
+  }
+
+  async #prepare(
+    site: Site,
+    engine: ContainerEngine,
+    Image: string,
+    egress: Egress | null,
+  ): Promise<Outcome<ContainerSpec>> {
+    const { uid, stages, hidden } = this.#options;
+    try {
+      if (uid === 0) await giveStage(site);
+      const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
+      if (!user.ok) return user;
+      const Labels = { [LABELS.stages]: stages, [LABELS.run]: site.request.requestId };
+      return ok(await specOf(site, { Image, User: user.value, Labels, egress, hidden: hidden() }));
+    } catch (error) {
+      if (!(error instanceof Error) || !('syscall' in error)) throw error;
+      return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));
+    }
+  }
+}

@@ -1,0 +1,83 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DockerfileGrant } from '@idunn/release';
+import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
+import { ownNode } from '../../runtime/containers/own-node.ts';
+import type { Egress } from '../bubblewrap/egress/proxy.ts';
+import { STEP_USER } from '../bubblewrap/places.ts';
+import { createLimited } from '../container-runner/create.ts';
+import { forwarderIn } from '../container-runner/spec.ts';
+import { tarOf } from './context.ts';
+
+const EMPTY_IMAGE = 'localhost/idunn-empty:1';
+/** What Node needs, where the limit of the build is lower. */
+const LEAST_BYTES = 134_217_728;
+
+export interface AnchorSite {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly uid: number;
+  readonly limits: DockerfileGrant['limits'];
+  readonly egress: Egress | null;
+  readonly timeoutMs: number;
+}
+
+/**
+ * Starts an idle container whose namespaces the commands of a build join, and answers its pid. Its network is the one
+ * that the binding grants. Podman lets a command run on when its build is withdrawn, but the kernel ends it with this
+ * container. That ends by itself at the step's time limit, also when the daemon is dead.
+ */
+export async function startAnchor(engine: ContainerEngine, site: AnchorSite): Promise<Outcome<number>> {
+  const { name, labels, uid, limits, egress, timeoutMs } = site;
+  const empty = () => tarOf(async (tar) => void tar.entry({ name: 'tmp', type: 'directory' }));
+  const image = await engine.ensureImported(EMPTY_IMAGE, empty);
+  if (!image.ok) return image;
+  const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
+  if (!user.ok) return user;
+  const node = ownNode();
+  const forwarder = egress === null ? null : forwarderIn(egress.socket);
+  const shown = forwarder?.shown.flatMap((one) => (one.kind === 'read-only' ? { ...one, writable: false } : []));
+  // An engine that would drop a limit of the build without a word drops it here first.
+  const held = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
+  const made = await createLimited(engine, name, {
+    Image: image.value.Id,
+    Entrypoint: [...(forwarder?.words ?? []), ...node.words, '-e', `setTimeout(() => {}, ${timeoutMs})`],
+    Env: [],
+    User: user.value,
+    Labels: labels,
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: confined({ network: 'none', mounts: shown ?? node.mounts, devices: [], limits: held }),
+  });
+  const started = made.ok ? await engine.start(name) : made;
+  const found = started.ok ? await engine.inspect(name) : started;
+  if (!found.ok) return found;
+  const pid = found.value?.State.Pid ?? 0;
+  return pid > 0 ? ok(pid) : refused(refusal('step-not-started', `The container ${name} ended at once.`));
+}
+
+interface BuilderSite extends Pick<DockerfileGrant, 'network' | 'limits'> {
+  readonly isPodman: boolean;
+  readonly anchor: { readonly name: string; readonly pid: number };
+  /** What only BuildKit can do of the Dockerfile; `null`: nothing. */
+  readonly modern: string | null;
+}
+
+/** The parameters that hold a build to its network and limits. Podman ignores Docker's `networkmode`. */
+export function builderOptions(site: BuilderSite): Outcome<Readonly<Record<string, string>>> {
+  const { network, limits, isPodman, anchor, modern } = site;
+  const { memoryBytes, cpuMillis } = limits;
+  const held = {
+    ...(memoryBytes === null ? {} : { memory: String(memoryBytes), memswap: String(memoryBytes) }),
+    ...(cpuMillis === null ? {} : { cpuperiod: '100000', cpuquota: String(cpuMillis * 100) }),
+  };
+  if (isPodman) {
+    const joined = (Name: string, file: string) => ({ Name, Path: `/proc/${anchor.pid}/ns/${file}` });
+    const reach = network === 'host' ? { Name: 'network', Host: true } : joined('network', 'net');
+    return ok({ ...held, nsoptions: JSON.stringify([reach, joined('pid', 'pid')]) });
+  }
+  const networkmode = network === null ? 'none' : network === 'host' ? 'host' : `container:${anchor.name}`;
+  if (modern === null) return ok({ ...held, networkmode });
+  if (Object.keys(held).length === 0 && !networkmode.includes(':')) return ok({ version: '2', networkmode });
+  const reason = `With ${modern} Docker builds by BuildKit, which holds no limits and no list of hosts.`;
+  const remedy = 'Under [runner.dockerfile] in the binding, remove the limits and use network = "host"; or use Podman.';
+  return refused(refusal('limit-not-enforceable', reason, { remedy }));
+}

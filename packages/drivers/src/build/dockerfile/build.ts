@@ -1,0 +1,126 @@
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import type { DockerfileGrant } from '@idunn/release';
+import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { openEgress } from '../bubblewrap/egress/proxy.ts';
+import { makeRecord, removeRecord } from '../container-runner/record.ts';
+import type { StartedStep, StepSite } from '../runner/confinement.ts';
+import { builderOptions, startAnchor } from './anchor.ts';
+import { engineBuild } from './engine-build.ts';
+import { GRANT_NETWORK, type PreparedBuild, prepareBuild } from './prepare.ts';
+import { openUp, pruneLayers, saveImage } from './seal-image.ts';
+
+export interface BuildSurroundings {
+  readonly engine: ContainerEngine;
+  readonly stages: string;
+  readonly uid: number;
+  readonly timers: Timers;
+  /** By which the next daemon finds the containers of the build. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Told once, when the build has no container any more. */
+  readonly ended: () => void;
+}
+
+type Site = StepSite<DockerfileGrant>;
+
+/** How long Podman gets to fail a build whose command was killed. */
+const WIND_DOWN_MS = 10_000;
+
+/** Builds a Dockerfile as a step whose output is the image's archive. */
+export async function startBuild(site: Site, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
+  const { engine, stages, uid, timers, labels, ended } = surroundings;
+  const { request, grant, paths } = site;
+  const { network, limits } = grant;
+  const name = `idunn-${request.requestId}`;
+  const described = await engine.describe();
+  if (!described.ok) {
+    ended();
+    return described;
+  }
+  const isPodman = described.value.startsWith('Podman');
+  const prepared = await prepareBuild(engine, site, stages, isPodman);
+  if (!prepared.ok) {
+    ended();
+    return prepared;
+  }
+  await makeRecord(paths.root);
+  const egress = network === null || network === 'host' ? null : await openEgress(paths.root, network, site.line);
+  const remove = async (): Promise<Outcome<unknown>> => {
+    const removed = await engine.remove(name);
+    ended();
+    await egress?.close();
+    if (removed.ok) await removeRecord(paths.root);
+    return removed;
+  };
+  const pid = await startAnchor(engine, { name, labels, uid, limits, egress, timeoutMs: request.step.timeoutMs });
+  const { modern, images } = prepared.value;
+  const options = pid.ok ? builderOptions({ ...grant, isPodman, anchor: { name, pid: pid.value }, modern }) : pid;
+  if (!options.ok) {
+    await remove();
+    return options;
+  }
+  const [over, stdout] = [new AbortController(), new PassThrough()];
+  const write = (text: string): void => void stdout.write(text);
+  const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, options.value, write);
+  // If the connection closes while a command writes, Podman can block and keep the build's containers for ever. So
+  // the command ends first, with the anchor, and Podman fails the build by itself.
+  const windDown = async (): Promise<void> => {
+    const cancel = timers.after(WIND_DOWN_MS, () => over.abort());
+    await engine.remove(name);
+    await done.finally(cancel);
+  };
+  let windingDown: Promise<void> | null = null;
+  return ok({
+    child: { stdout, stderr: null },
+    exit: done.then((outcome) => ({ code: outcome.ok ? 0 : 1, by: null, error: null })),
+    kill() {
+      if (isPodman) windingDown ??= windDown();
+      else over.abort();
+    },
+    async cleared() {
+      const [outcome] = await Promise.all([done, windingDown]);
+      stdout.end();
+      const removed = await remove();
+      const failure = outcome.ok ? null : noteOf(outcome.refusal.reason, grant, egress?.refused() ?? null);
+      return {
+        contacted: egress?.contacted() ?? [],
+        images,
+        note: removed.ok ? failure : removed.refusal.reason,
+        stuck: !removed.ok,
+        ended: (exit) => exit,
+      };
+    },
+  });
+}
+
+async function build(
+  { request, tree, paths, signal }: Site,
+  { engine, labels }: BuildSurroundings,
+  { context, args, owner }: PreparedBuild,
+  options: Readonly<Record<string, string>>,
+  write: (text: string) => void,
+): Promise<Outcome<unknown>> {
+  const query = { ...options, buildargs: JSON.stringify(args) };
+  const built = await engineBuild(engine.socket, context(), query, signal, write);
+  if (!built.ok) return built;
+  write('saving the image\n');
+  const name = `idunn-${request.requestId}-files`;
+  const opened = await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
+  if (!opened.ok) return opened;
+  const saved = await saveImage(engine, opened.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
+  // What stays now goes after the next build.
+  if (saved.ok) await pruneLayers(engine, owner, [built.value, opened.value]);
+  return saved;
+}
+
+function noteOf(failure: string, { network, limits }: DockerfileGrant, barred: string | null): string {
+  const isKilled = /\b137\b|signal: killed/.test(failure) && limits.memoryBytes !== null;
+  const isOffline = network === null && /RUN|non-zero code|did not complete|executor failed/.test(failure);
+  return [
+    `${failure.replace(/\.$/, '')}.`,
+    ...(barred === null ? [] : [barred]),
+    ...(isKilled ? [`It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.`] : []),
+    ...(isOffline && !isKilled ? [`The build has no network. If it needs one, ${GRANT_NETWORK}.`] : []),
+  ].join(' ');
+}

@@ -1,0 +1,64 @@
+import { posix } from 'node:path';
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { extract, type Header, type Pack } from 'tar-stream';
+import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
+
+type Entry = Partial<Header> & Pick<Header, 'name'>;
+
+const OF_THE_ENGINE = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
+const OF_THE_SYSTEM = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$)/;
+/** Where web servers keep files that their entrypoints change. */
+const OF_A_SERVER = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty))(?:\/|$)/;
+/** Tens of thousands of directories that no program writes to. */
+const OF_PACKAGES = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
+/** A larger file is copied only if it could not be read otherwise. */
+const SMALL_BYTES = 16_384;
+const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
+
+/**
+ * An image expects to run as root or as its `USER`, and Idunn runs it as the binding's user. This is the entry that
+ * gives `IMAGE_GROUP`, which the program joins, the rights of the file's owner; `null` for one that stays as it is.
+ */
+export function openedEntry(header: Entry, workingDirectory: string): Entry | null {
+  const { type, uid = 0, mode = 0, size = 0 } = header;
+  const path = posix.resolve('/', header.name);
+  if (OF_THE_ENGINE.test(path) || (type !== 'file' && type !== 'directory')) return null;
+  const owner = (mode >> 6) & 0o7;
+  const isClosed = (owner & 0o5 & ~mode) !== 0;
+  const isOfApp = uid !== 0 || `${path}/`.startsWith(`${workingDirectory}/`) || OF_A_SERVER.test(path);
+  const isWritten =
+    type === 'directory'
+      ? isOfApp || !OF_THE_SYSTEM.test(path)
+      : size <= SMALL_BYTES && (uid !== 0 || /^\/(?:etc\/nginx|var\/log)\//.test(path));
+  if (!isClosed && (!isWritten || OF_PACKAGES.test(path))) return null;
+  const { mtime = new Date(0) } = header;
+  return { name: path.slice(1), type, size, mtime, uid, gid: IMAGE_GROUP, mode: (mode & 0o1707) | (owner << 3) };
+}
+
+/** The home directory that an engine would give `USER`; `null` if the image's `/etc/passwd` names no real one. */
+export function homeOf(user: string, accounts: string): string | null {
+  const [name = ''] = (user || '0').split(':');
+  const rows = accounts.split('\n').map((line) => line.split(':'));
+  const home = rows.find((row) => row[0] === name || row[2] === name)?.[5] ?? '';
+  return /^\/(?!nonexistent$|dev\/)[\w./-]+$/.test(home) ? home : null;
+}
+
+/** Adds the opened entries of an image's file system, which comes as a tar stream. Answers its `/etc/passwd`. */
+export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<string> {
+  let accounts = '';
+  const entries = extract();
+  // The loop hears of a failure too.
+  pipeline(files, entries).catch(() => {});
+  for await (const entry of entries) {
+    const opened = openedEntry(entry.header, workingDirectory);
+    const { name, size } = entry.header;
+    if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
+      accounts = (await buffer(entry)).toString();
+    } else if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));
+    else if (opened !== null) tar.entry(opened);
+    entry.resume();
+  }
+  return accounts;
+}

@@ -1,0 +1,97 @@
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
+import { type DockerfileGrant, targetOf } from '@idunn/release';
+import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
+import type { StepSite } from '../runner/confinement.ts';
+import { type BaseImage, grantedImages, pullBase } from './base-images.ts';
+import { addDirectory, addDockerfile, ignoringOf, inTree, tarOf, textInTree } from './context.ts';
+import { NeedsNetwork } from './flags.ts';
+import { rewrite } from './rewrite.ts';
+
+export const BUILD_LABEL = 'idunn.build';
+export const GRANT_NETWORK = 'write network = "host" under [runner.dockerfile] in the binding';
+
+/** A build that has passed the binding's grants, with its base images in the engine. */
+export interface PreparedBuild {
+  readonly context: () => Readable;
+  readonly args: Readonly<Record<string, string>>;
+  /** The value of `BUILD_LABEL` on every layer of the target. */
+  readonly owner: string;
+  /** Each `REPOSITORY@sha256:…`. */
+  readonly images: readonly string[];
+  /** The first flag that Docker's older builder lacks. */
+  readonly modern: string | null;
+}
+
+const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
+
+export async function prepareBuild(
+  engine: ContainerEngine,
+  site: StepSite<DockerfileGrant>,
+  stages: string,
+  isPodman: boolean,
+): Promise<Outcome<PreparedBuild>> {
+  try {
+    return await prepare(engine, site, stages, isPodman);
+  } catch (error) {
+    if (!(error instanceof DockerfileFault)) throw error;
+    const reason = `${site.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
+    if (!(error instanceof NeedsNetwork)) return refused(refusal('dockerfile-unusable', reason));
+    return refused(refusal('dockerfile-not-granted', reason, { remedy: `To allow it, ${GRANT_NETWORK}.` }));
+  }
+}
+
+async function prepare(
+  engine: ContainerEngine,
+  { request, grant, tree, signal, line }: StepSite<DockerfileGrant>,
+  stages: string,
+  isPodman: boolean,
+): Promise<Outcome<PreparedBuild>> {
+  const build = request.step.dockerfile;
+  if (build === undefined) throw new TypeError('a step without a Dockerfile');
+  const [source, top] = [await textInTree(tree, build.file), await inTree(tree, build.context)];
+  if (source === null || top === null) {
+    const missing = source === null ? `file ${build.file}` : `directory ${build.context}`;
+    const remedy = 'Commit it, or correct service.image in the recipe. Its paths begin at the top of the repository.';
+    return refused(refusal('dockerfile-unusable', `The commit has no ${missing}.`, { remedy }));
+  }
+  const args = new Map(Object.entries({ ...build.args, ...grant.environment }));
+  const dockerfile = readDockerfile(source, { stage: build.stage, args, architecture: process.arch });
+  const granted = grantedImages(dockerfile, build.file, grant.registries);
+  if (!granted.ok) return granted;
+  const images = new Map<string, BaseImage>();
+  const patience = AbortSignal.any([signal, AbortSignal.timeout(request.step.timeoutMs)]);
+  for (const name of granted.value) {
+    line(`pulling ${name.reference}`);
+    const pulled = await pullBase(engine, name, patience, line);
+    if (signal.aborted) return refused(refusal('work-aborted', 'The build was withdrawn.'));
+    if (!pulled.ok) return pulled;
+    images.set(name.reference, pulled.value);
+  }
+  // No two fleets share the directory of their stages.
+  const owner = shortHash(`${stages}/${targetOf(request.stage)}`);
+  const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
+  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': cacheScope };
+  const hasHostNetwork = grant.network === 'host';
+  const rewritten = rewrite(dockerfile, { images, args, labels, cacheScope, hasHostNetwork, isPodman });
+  const rules = await ignoringOf(tree, build.file, build.context);
+  if (!rules.ok) return rules;
+  // The engines give a proxy's address to every command, without an ARG.
+  const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
+  const hasEgress = grant.network !== null && grant.network !== 'host';
+  return ok({
+    context: () =>
+      tarOf(async (tar) => {
+        await addDirectory(tar, top, rules.value);
+        for (const [name, text] of rewritten.files) tar.entry({ name }, text);
+        addDockerfile(tar, rewritten.text);
+      }),
+    args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...(hasEgress ? EGRESS_ENVIRONMENT : {}) },
+    owner,
+    images: [...new Set([...images.values()].map(({ pinned }) => pinned))],
+    modern: /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(rewritten.text)?.[1] ?? null,
+  });
+}

@@ -1,0 +1,91 @@
+import { createReadStream, createWriteStream } from 'node:fs';
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { type Outcome, ok } from '@idunn/kernel';
+import { confined } from '../../runtime/containers/confined.ts';
+import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { addDockerfile, tarOf } from './context.ts';
+import { type Built, engineBuild } from './engine-build.ts';
+import { addOpened, homeOf } from './open-up.ts';
+import { BUILD_LABEL } from './prepare.ts';
+
+const LAYER = 'permissions.tar';
+/** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
+const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
+
+interface OpeningSite {
+  /** Of the container that shows the image's files. It is never started. */
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** A directory that no step can write to. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+/** The image with one more layer, which lets the binding's user do what the image's own user could. */
+export async function openUp(engine: ContainerEngine, id: string, site: OpeningSite): Promise<Outcome<Built>> {
+  const { name, labels, directory, signal } = site;
+  const image = await engine.ensureImage(id, signal);
+  if (!image.ok) return image;
+  const made = await engine.create(name, {
+    Image: id,
+    Entrypoint: ['never-started'],
+    Env: [],
+    User: '0:0',
+    Labels: labels,
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: confined({ network: 'none', mounts: [], devices: [], limits: {} }),
+  });
+  const layer = join(directory, LAYER);
+  const workingDirectory = (image.value.Config.WorkingDir ?? '').replace(/\/$/, '') || '/app';
+  let accounts = '';
+  const listed = made.ok
+    ? await engine.download(`/containers/${name}/export`, signal, (files) => {
+        const opened = tarOf(async (tar) => {
+          accounts = await addOpened(tar, files, workingDirectory);
+        });
+        return pipeline(opened, createWriteStream(layer, { mode: 0o600 }));
+      })
+    : made;
+  await engine.remove(name);
+  if (!listed.ok) return listed;
+  // The binding's user has no home in the image, and the build may have installed packages into that of its own user.
+  const { User, Env } = image.value.Config;
+  const home = homeOf(User ?? '', accounts);
+  const isUnset = (line: string): boolean => (Env ?? []).every((one) => one.split('=')[0] !== line.split('=')[0]);
+  const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
+  const context = tarOf(async (tar) => {
+    await pipeline(createReadStream(layer), tar.entry({ name: LAYER, size: (await stat(layer)).size }));
+    addDockerfile(tar, [`FROM ${id}`, `ADD ${LAYER} /`, ...variables.map((line) => `ENV ${line}`), ''].join('\n'));
+  });
+  return engineBuild(engine.socket, context, {}, signal, () => {});
+}
+
+/** Writes the image as an archive. The repository may have a link at that path, so it is made anew. */
+export async function saveImage(
+  engine: ContainerEngine,
+  id: string,
+  file: string,
+  signal: AbortSignal,
+): Promise<Outcome<unknown>> {
+  return engine.download(`/images/${id}/get`, signal, async (archive) => {
+    await rm(file, { force: true });
+    await pipeline(archive, createWriteStream(file, { flags: 'wx', mode: 0o644 }));
+  });
+}
+
+/** Removes the target's layers that neither this build nor a release uses, also those of builds that never ended. */
+export async function pruneLayers(
+  engine: ContainerEngine,
+  owner: string,
+  builds: readonly Built[],
+): Promise<Outcome<'pruned'>> {
+  const used = builds.flatMap(({ id, layers }) => [id.replace('sha256:', ''), ...layers]);
+  const listed = await engine.unnamedImages(`${BUILD_LABEL}=${owner}`);
+  if (!listed.ok) return listed;
+  for (const id of listed.value) {
+    if (!used.some((start) => id.replace('sha256:', '').startsWith(start))) await engine.removeImage(id);
+  }
+  return ok('pruned');
+}

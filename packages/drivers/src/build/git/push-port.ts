@@ -1,0 +1,84 @@
+import { join } from 'node:path';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { PUSHED_ORIGIN, type SourceRequest } from '@idunn/release';
+import { Turns } from '../../system/turns.ts';
+import type { Git } from './process.ts';
+import { PushRoom } from './push-room.ts';
+import { PushStore } from './push-store.ts';
+import { PushedCache } from './pushed-cache.ts';
+import { acceptPush, knownCommits, type Push, type Pushed, pushedHead } from './pushes.ts';
+
+/** Takes commits from a clone. Whether the binding allows that is the caller's to ask. */
+export interface PushPort {
+  /** Commits that a push may leave out, with all that they need. */
+  pushed(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
+  /** Keeps a commit durably, or nothing of the pack. What `pack` or the disk throws comes out here. */
+  push(push: Push, pack: AsyncIterable<Buffer>, signal: AbortSignal): Promise<Outcome<'kept'>>;
+}
+
+type Wanted = Pick<SourceRequest, 'target' | 'origin' | 'commit' | 'push'>;
+type Reader<T> = (pushed: { readonly directory: string; readonly head: string } | null) => Promise<Outcome<T>>;
+
+export interface PushedCommits {
+  readonly port: PushPort;
+  /** Runs `read` with the cache of the wanted commit where that is a pushed one, and otherwise with `null`. */
+  reading<T>(wanted: Wanted, signal: AbortSignal, read: Reader<T>): Promise<Outcome<T>>;
+}
+
+/** The pushed commits below `root`. Work on those of one target is done in turn; an upload holds nobody up. */
+export function createPushes(
+  root: string | null,
+  open: (signal: AbortSignal) => Promise<Outcome<{ readonly git: Git; readonly caches: string }>>,
+): PushedCommits {
+  const turns = new Turns();
+  const room = new PushRoom();
+  function storeOf(target: string): PushStore {
+    if (root === null) throw new TypeError('this source keeps no pushed commits');
+    return new PushStore(join(root, target));
+  }
+  const inTurn = <T>(target: string, signal: AbortSignal, work: (pushed: Pushed) => Promise<Outcome<T>>) =>
+    turns.take(target, async (): Promise<Outcome<T>> => {
+      const store = storeOf(target);
+      const [opened, index] = [await open(signal), await store.index()];
+      if (!opened.ok) return opened;
+      if (!index.ok) return index;
+      const cache = new PushedCache(opened.value.git, join(opened.value.caches, `${target}.pushed`), store, signal);
+      return work({ store, cache, index: index.value });
+    });
+
+  return {
+    port: {
+      pushed: (target, signal) => inTurn(target, signal, knownCommits),
+      async push(push, bytes, signal) {
+        const store = storeOf(push.target);
+        try {
+          return await room.lend(push, store, bytes, (bounded) =>
+            store.withPack(bounded, (pack) => inTurn(push.target, signal, (pushed) => acceptPush(pushed, push, pack))),
+          );
+        } finally {
+          await turns.take(push.target, () => store.sweep());
+        }
+      },
+    },
+    async reading(wanted, signal, read) {
+      const { target, origin, commit, push = false } = wanted;
+      if (origin !== PUSHED_ORIGIN) {
+        const index = push && commit !== null ? await storeOf(target).index() : null;
+        if (index?.ok !== true || !index.value.commits.some((one) => one === commit)) return read(null);
+      }
+      return inTurn(target, signal, async (pushed) => {
+        const head = await pushedHead(pushed, commit);
+        if (!head.ok) return head;
+        if (head.value === null) return notPushed(wanted);
+        return read({ directory: pushed.cache.repository.directory, head: head.value });
+      });
+    },
+  };
+}
+
+export function notPushed({ target, commit }: Wanted): Outcome<never> {
+  const what = commit === null ? 'No commit has' : `The commit ${commit} has not`;
+  const ref = commit === null ? '' : ` --ref ${commit}`;
+  const remedy = `Push it from a clone: idunn up ${target} --from DIRECTORY${ref}`;
+  return refused(refusal('source-commit-missing', `${what} been pushed to ${target}.`, { remedy }));
+}

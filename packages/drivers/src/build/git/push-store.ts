@@ -1,0 +1,92 @@
+import { randomUUID } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
+import { decodeJson } from '@idunn/kernel/text';
+import { z } from 'zod';
+import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '../../system/files.ts';
+
+const INDEX = 'index.json';
+const commitId = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/);
+const indexSchema = z.object({
+  schema: z.literal('idunn.pushes/v1'),
+  /** In the order in which they came: each may rest on objects of those before it. */
+  packs: z.array(z.string().regex(/^[0-9a-f-]{36}\.pack$/)),
+  /** Each is there with its whole history; the newest comes first. */
+  commits: z.array(commitId),
+  /** The newest that was pushed to be deployed. */
+  head: commitId.nullable(),
+});
+export type PushIndex = z.infer<typeof indexSchema>;
+
+export const NOTHING_PUSHED: PushIndex = { schema: 'idunn.pushes/v1', packs: [], commits: [], head: null };
+
+/**
+ * The pushed commits of one target, which no origin could give back. The daemon keeps their packs as bytes that it
+ * never looks into. A pack counts once the index names it (I6).
+ */
+export class PushStore {
+  /** Files that are being received, by path: all others that no index names are left from a daemon that died. */
+  static readonly #arriving = new Set<string>();
+  readonly directory: string;
+  constructor(directory: string) {
+    this.directory = directory;
+  }
+
+  async index(): Promise<Outcome<PushIndex>> {
+    const text = await readIfThere(join(this.directory, INDEX));
+    if (text === null) return ok(NOTHING_PUSHED);
+    const decoded = decodeJson(text);
+    const parsed = indexSchema.safeParse('value' in decoded ? decoded.value : null);
+    return parsed.success ? ok(parsed.data) : this.damaged(`${INDEX} cannot be read`);
+  }
+
+  /** Of the packs that count. One that is missing is named where it is needed. */
+  async keptBytes(): Promise<number> {
+    const index = await this.index();
+    const packs = index.ok ? index.value.packs : [];
+    const found = await Promise.all(packs.map((pack) => stat(join(this.directory, pack)).catch(() => null)));
+    return found.reduce((sum, file) => sum + (file?.size ?? 0), 0);
+  }
+
+  damaged(why: string): Outcome<never> {
+    const remedy = `Delete ${this.directory}, and push again. Sealed releases are not affected.`;
+    return refused(
+      refusal('pushes-damaged', `The pushed commits in ${this.directory} are damaged: ${why}.`, { remedy }),
+    );
+  }
+
+  /** Writes a pack to the disk and lends its name to `use`. It stays only if the index names it then. */
+  async withPack<T>(bytes: AsyncIterable<Buffer>, use: (pack: string) => Promise<T>): Promise<T> {
+    const pack = `${randomUUID()}.pack`;
+    const file = join(this.directory, pack);
+    PushStore.#arriving.add(file);
+    try {
+      await makeDirectory(this.directory);
+      await pipeline(bytes, createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true }));
+      return await use(pack);
+    } finally {
+      PushStore.#arriving.delete(file);
+    }
+  }
+
+  async save(index: PushIndex): Promise<Outcome<'saved'>> {
+    const written = await replaceFile(join(this.directory, INDEX), `${JSON.stringify(index)}\n`);
+    if (written.kind === 'durable') return ok('saved');
+    return refused(refusal('release-write-failed', `Keeping the pushed commit failed: ${written.because}.`));
+  }
+
+  /** Deletes the packs that do not count. Nobody may save meanwhile. */
+  async sweep(): Promise<void> {
+    const index = await this.index();
+    if (!index.ok) return;
+    for (const name of await namesIn(this.directory)) {
+      const file = join(this.directory, name);
+      if (name !== INDEX && !index.value.packs.includes(name) && !PushStore.#arriving.has(file)) {
+        await unlinkIfThere(file);
+      }
+    }
+  }
+}

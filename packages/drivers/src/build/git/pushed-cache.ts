@@ -1,0 +1,76 @@
+import { createReadStream, existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { digestJson, type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { PUSHED_ORIGIN } from '@idunn/release';
+import { namesIn, placePrivate, readIfThere, unlinkIfThere } from '../../system/files.ts';
+import { makeCache } from './cache.ts';
+import { formatOf, type Repository } from './objects.ts';
+import { unreachable, withdrawn } from './origin.ts';
+import type { Git, GitAnswer } from './process.ts';
+import type { PushIndex, PushStore } from './push-store.ts';
+
+/** The object cache of a target's pushed commits. The reader makes it from their packs, and it can be thrown away. */
+export class PushedCache {
+  readonly repository: Repository;
+  readonly #store: PushStore;
+  /** Names the packs that the cache holds, and nothing else; absent while that is not so. */
+  readonly #mark: string;
+  constructor(git: Git, place: string, store: PushStore, signal: AbortSignal) {
+    this.repository = { git, directory: join(place, 'objects.git'), signal };
+    this.#store = store;
+    this.#mark = join(place, 'holds');
+  }
+
+  /** Makes it hold exactly these packs. `commit` is any of the repository, for its object format. */
+  async hold(packs: PushIndex['packs'], commit: string): Promise<Outcome<'held'>> {
+    const { git, directory, signal } = this.repository;
+    const isMarked = (await readIfThere(this.#mark)) === (await this.#markOf(packs));
+    if (isMarked && packs.length > 0 && existsSync(join(directory, 'HEAD'))) return ok('held');
+    await this.unmark();
+    await removeTree(directory);
+    await makeCache(directory, git.reader.account);
+    const format = `--object-format=${formatOf(commit)}`;
+    const words = ['init', '--bare', '--quiet', '--template=', format, '--end-of-options', directory];
+    const made = await git.run({ directory: null, words, signal }, 256);
+    if (made.exit !== 0) return unreachable(PUSHED_ORIGIN, made.stderr, signal);
+    for (const pack of packs) {
+      if (!existsSync(join(this.#store.directory, pack))) return this.#store.damaged(`${pack} is missing`);
+      const { exit, stderr } = await this.add(pack);
+      if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
+      // A cache that cannot be written says nothing of the packs.
+      if (exit === null || /No space left|quota exceeded/.test(stderr))
+        return unreachable(PUSHED_ORIGIN, stderr, signal);
+      if (exit !== 0) return this.#store.damaged(stderr.split('\n')[0] ?? pack);
+    }
+    await this.mark(packs);
+    return ok('held');
+  }
+
+  /** The reader unpacks it, and names each object by the digest of its bytes. */
+  add(pack: string): Promise<GitAnswer> {
+    const { git, directory, signal } = this.repository;
+    const input = createReadStream(join(this.#store.directory, pack));
+    return git.run({ directory, words: ['index-pack', '--stdin', '--fix-thin'], input, signal }, 1_024);
+  }
+
+  /** Git's own walk over all that `commits` need beyond the `whole` ones; `--objects` asks for trees and files too. */
+  walk(commits: readonly string[], whole: readonly string[], ...options: readonly string[]): Promise<GitAnswer> {
+    const { git, directory, signal } = this.repository;
+    const input = [...commits.map((id) => `${id}\n`), ...whole.map((id) => `^${id}\n`)];
+    return git.run({ directory, words: ['rev-list', ...options, '--stdin'], input, signal }, 1_048_576);
+  }
+
+  async mark(packs: PushIndex['packs']): Promise<void> {
+    await placePrivate(this.#mark, await this.#markOf(packs));
+  }
+
+  /** What cleans caches by age takes single files away. */
+  async #markOf(packs: PushIndex['packs']): Promise<string> {
+    return digestJson([packs, (await namesIn(join(this.repository.directory, 'objects/pack'))).toSorted()]);
+  }
+
+  unmark(): Promise<void> {
+    return unlinkIfThere(this.#mark);
+  }
+}

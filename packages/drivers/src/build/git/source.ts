@@ -1,0 +1,369 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import {
+  type Gitlink,
+  PUSHED_ORIGIN,
+  PUSHED_REF,
+  prepareTree,
+  type ResolvedSource,
+  type SourceFacts,
+  type SourcePort,
+  type SourceRequest,
+  stagePaths,
+  treeIdOf,
+  verifiedTreeDigest,
+} from '@idunn/release';
+import { unlinkIfThere } from '../../system/files.ts';
+import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
+import { EndedEarly } from './batch.ts';
+import { writeBundle } from './bundle.ts';
+import { cacheFor, gitThatReaches } from './cache.ts';
+import { Checkout } from './checkout.ts';
+import { transportOf } from './command.ts';
+import { Descent } from './descent.ts';
+import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
+import { ENTRIES_LIMIT, type Listing, listTree } from './listing.ts';
+import { type CommitView, lookAt } from './look.ts';
+import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
+import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
+import { type Git, GitOutputTooLarge } from './process.ts';
+import { createPushes, notPushed, type PushPort } from './push-port.ts';
+import { type Reader, type Reading, readerFor } from './reader.ts';
+import { chooseRecipe } from './recipe.ts';
+import type { CommitSubjects } from './subjects.ts';
+import { resolveSubmodules } from './submodules.ts';
+
+/** A listing of more entries is not kept in memory from plan to stage. */
+const KEPT_ENTRIES_LIMIT = 10_000;
+
+export interface GitSourceOptions {
+  /** The git program, absolute. */
+  readonly git: string;
+  /**
+   * Bare object caches: `<cache>/<target>.git`, and below `<cache>/<target>.modules` those of its submodules; in a
+   * directory of its own for a reader that is not the daemon's user. Its parent is the daemon's too.
+   */
+  readonly cache: string;
+  /** Who reads, asked at each use; by default the daemon's own user. */
+  readonly reading?: () => Reading;
+  /** The authority's stage directory. */
+  readonly stages: string;
+  readonly clock: Clock;
+  /** Opens the way to what is root's own. */
+  readonly bubblewrap?: Bubblewrap;
+  /** A PEM file of certificates that https origins are trusted by in place of the system's. */
+  readonly certificates?: string;
+  /** Without it, no origin gets a credential, and none is read over ssh. */
+  readonly privateOrigins?: PrivateOrigins;
+  /** Where pushed commits are kept, in a directory for each target. It is no cache. Without it none are taken. */
+  readonly pushes?: string;
+  /** Is told the subject of each commit that is resolved. */
+  readonly subjects?: Pick<CommitSubjects, 'keep'>;
+}
+
+export interface GitSource extends SourcePort, PushPort {
+  /** Who reads now, seen to get to the object caches. */
+  reader(signal: AbortSignal): Promise<Outcome<Reader>>;
+  /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
+  look<T>(
+    asked: { origin: string; ref: string | null },
+    use: (view: CommitView) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<Outcome<T>>;
+  /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
+  bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
+  /** Whether a local origin can be read now; nothing is fetched, and the network is not asked. */
+  readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
+}
+
+/** A repository of a plan, where it lies in the whole tree, and which tree of it is meant. */
+interface Part extends Origin {
+  readonly directory: string;
+  readonly base: string;
+  readonly tree: string;
+}
+
+/** A git repository as a source, read by plumbing alone: no work tree, no checkout, no filters. */
+export function createGitSource(options: GitSourceOptions): GitSource {
+  const { stages, clock, certificates = null, bubblewrap = null, reading = ownReading } = options;
+  /** What was listed to plan is not listed again to stage: a tree never changes under its id. */
+  let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
+
+  let lookedAt: string | null = null;
+  const descent = new Descent();
+  let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
+
+  /** A git as the fleet wants repositories to be read now, and where its object caches are. */
+  async function open(signal: AbortSignal): Promise<Outcome<Opened>> {
+    const asked = JSON.stringify(reading());
+    // The caches can be thrown away at any time, and the way to them with them.
+    if (last?.asked === asked && existsSync(last.trusting)) return ok(last.opened);
+    const reader = await readerFor(reading());
+    if (!reader.ok) return reader;
+    const { directory, trusting } = await cacheFor(options.cache, reader.value.account);
+    const program = {
+      program: options.git,
+      certificates,
+      reader: reader.value,
+      bubblewrap: pathOf(bubblewrap),
+      trusting,
+    };
+    const reached = await gitThatReaches(directory, program, signal);
+    if (!reached.ok) return reached;
+    const git = reached.value;
+    const directoryOf = (target: string, submodule: string | null = null): string =>
+      submodule === null
+        ? join(directory, `${target}.git`)
+        : join(directory, `${target}.modules`, `${digestBytes(submodule).slice('sha256:'.length)}.git`);
+    const now = { git, directoryOf, caches: directory };
+    // What nobody waited for proves nothing.
+    if (!signal.aborted) last = { asked, trusting, opened: now };
+    return ok(now);
+  }
+
+  const pushes = createPushes(options.pushes ?? null, open);
+
+  /** `pushed`: the cache that holds the commit already, and the pushed commit that leads to it. */
+  async function resolve(
+    { git, directoryOf }: Opened,
+    request: SourceRequest,
+    pushed: { readonly directory: string; readonly head: string } | null,
+    signal: AbortSignal,
+  ): Promise<Outcome<ResolvedSource>> {
+    const { target, minimumRevision, recipePath, collidingNames, lfsPointers } = request;
+    const { origin, ref } = pushed === null ? request : { origin: PUSHED_ORIGIN, ref: PUSHED_REF };
+    // One pushed commit has one plan, whether it is asked for by its id or as the newest.
+    const selection = pushed !== null && request.selection === 'ref-head' ? 'pinned-object' : request.selection;
+    let fetchMs = 0;
+    const fetch = async (directory: string, from: Origin): Promise<Outcome<'fetched'>> => {
+      const askedMs = clock.monotonicMs();
+      const fetched = await fetchOrigin(git, { ...from, target, directory }, options.privateOrigins, signal);
+      if (transportOf(from.origin) !== 'file') fetchMs += clock.monotonicMs() - askedMs;
+      return fetched;
+    };
+    const fetched = pushed === null ? await fetch(directoryOf(target), request) : ok(null);
+    if (!fetched.ok) return fetched;
+    const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
+    const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
+    const { tip, commit, subject, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
+      Promise.all([
+        found.commit !== null && found.tip !== null && isAncestor(repository, found.commit.id, found.tip),
+        descent.proves(repository, minimumRevision, found),
+        listTree(repository, { id: tree, format: formatOf(tree), base: '' }, collidingNames, contents),
+      ]),
+    );
+    if (signal.aborted) return withdrawn(origin);
+    if (tip === null) return refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no commit.`));
+    const absent = `${ref} of ${origin} does not contain the commit ${request.commit ?? ref}.`;
+    const missing = pushed === null ? refused(refusal('source-commit-missing', absent)) : notPushed(request);
+    if (commit === null) return missing;
+    if (commit.tree === null || further === null) return malformed(commit.id);
+    const format = formatOf(commit.id);
+    const [contained, descends, listed] = further;
+    if (!contained) return missing;
+    if (!descends) {
+      const reason = `The commit ${commit.id} of ${ref} does not descend from the minimum revision ${minimumRevision}.`;
+      return refused(refusal('minimum-revision-unproven', reason));
+    }
+    if (!listed.ok) return listed;
+    const chosen = chooseRecipe(request, commit.id, listed.value, recipe);
+    if (!chosen.ok) return chosen;
+    const { path: recipeAt, id: recipeBlob, content } = chosen.value;
+    const submodules = await resolveSubmodules(listed.value, {
+      admitted: request.submodules,
+      fetch: (path, from) => fetch(directoryOf(target, path), from),
+      repositoryOf: (path) => ({ git, directory: directoryOf(target, path), signal }),
+      collidingNames,
+    });
+    if (signal.aborted) return withdrawn(origin);
+    if (!submodules.ok) return submodules;
+    const listings = [listed.value, ...submodules.value.listings];
+    const size = listings.reduce((count, { entries }) => count + entries.length, 0);
+    if (size > ENTRIES_LIMIT) {
+      return refused(refusal('source-too-large', `The tree and its submodules hold more than ${ENTRIES_LIMIT} files.`));
+    }
+    lastListings = size > KEPT_ENTRIES_LIMIT ? null : { tree: commit.tree, listings };
+    const facts: SourceFacts = {
+      origin,
+      ref,
+      selection,
+      objectFormat: format,
+      commit: commit.id,
+      tree: commit.tree,
+      recipePath: recipeAt,
+      recipeBlob,
+      recipeDigest: digestBytes(content),
+      gitlinks: submodules.value.gitlinks,
+      lfsPointers,
+      ...(request.outsideLinks !== undefined && { outsideLinks: request.outsideLinks }),
+      authorization: request.authorization,
+      minimumRevision,
+    };
+    options.subjects?.keep(target, commit.id, subject ?? '');
+    return ok({ facts, recipe: content.toString('base64'), fetchMs });
+  }
+
+  /** The repositories that a plan froze; the whole tree's own comes first. */
+  const partsOf = (
+    { directoryOf }: Opened,
+    target: string,
+    { origin, ref, tree, gitlinks }: SourceFacts,
+    directory = directoryOf(target),
+  ): readonly Part[] => [
+    { origin, ref, tree, base: '', directory },
+    ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
+  ];
+
+  /** Everything in every part. Names that may collide were judged when the plan was made. */
+  async function listParts(
+    git: Git,
+    parts: readonly Part[],
+    signal: AbortSignal,
+  ): Promise<Outcome<readonly Listing[]>> {
+    const listings: Listing[] = [];
+    for (const { directory, tree: id, base } of parts) {
+      const listed = await listTree({ git, directory, signal }, { id, format: formatOf(id), base }, 'keep');
+      if (!listed.ok) return listed;
+      listings.push(listed.value);
+    }
+    return ok(listings);
+  }
+
+  /** Copies out of the caches; refused with `source-unreachable` when they do not hold all of it. */
+  async function copyParts(
+    git: Git,
+    parts: readonly Part[],
+    facts: SourceFacts,
+    tree: string,
+    signal: AbortSignal,
+  ): Promise<Outcome<readonly string[]>> {
+    const known = lastListings?.tree === facts.tree ? ok(lastListings.listings) : await listParts(git, parts, signal);
+    if (!known.ok) return known;
+    const fit = await prepareTree(tree, () =>
+      known.value
+        .flatMap(({ entries }) => entries)
+        .map(({ path, mode }) => ({ path, executable: mode === '100755', isLink: mode === '120000' })),
+    );
+    if (!fit.ok) return fit;
+    const checkout = new Checkout(tree, facts.lfsPointers);
+    for (const [at, { directory, origin }] of parts.entries()) {
+      const copied = await copyPart(checkout, { git, directory, signal }, origin, known.value[at]?.entries ?? []);
+      if (!copied.ok) return copied;
+    }
+    const links = facts.gitlinks.map(({ path }) => path);
+    return checkout.finish([...links, ...known.value.flatMap(({ empty }) => empty)], facts.outsideLinks);
+  }
+
+  async function copyPart(
+    checkout: Checkout,
+    { git, directory, signal }: Repository,
+    origin: string,
+    entries: Listing['entries'],
+  ): Promise<Outcome<'copied'>> {
+    let copied: Outcome<'copied'> = withdrawn(origin);
+    const call = { directory, words: ['cat-file', '--batch'], input: entries.map(({ id }) => `${id}\n`), signal };
+    const { exit, stderr } = await git.stream(call, async (stdout) => {
+      copied = await checkout.copy(stdout, entries);
+    });
+    if (signal.aborted) return withdrawn(origin);
+    return copied.ok && exit !== 0 ? unreachable(origin, stderr, signal) : copied;
+  }
+
+  async function stage(
+    { git }: Opened,
+    { target, facts, parts }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly Part[] },
+    stageName: string,
+    signal: AbortSignal,
+  ) {
+    const { tree } = stagePaths(stages, stageName);
+    const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, tree, signal));
+    let copied = await copy();
+    if (!copied.ok && copied.refusal.code === 'source-unreachable' && (await readdir(tree)).length === 0) {
+      // A cache can be thrown away at any time; what the plan froze is fetched again.
+      lastListings = null;
+      for (const part of parts.filter(({ origin }) => origin !== PUSHED_ORIGIN)) {
+        const fetched = await fetchOrigin(git, { ...part, target }, options.privateOrigins, signal);
+        if (!fetched.ok) return fetched;
+      }
+      copied = await copy();
+    }
+    lastListings = null;
+    if (!copied.ok) return copied;
+    // I2: what counts is what is on disk, not what was meant to be written.
+    const onDisk = await treeIdOf(tree, facts);
+    if (onDisk === facts.tree) {
+      for (const link of copied.value) await unlinkIfThere(join(tree, link));
+      return ok(verifiedTreeDigest(facts));
+    }
+    return refused(
+      refusal('stage-mismatch', `The staged copy of ${facts.commit} has the tree ${onDisk}, the plan ${facts.tree}.`),
+    );
+  }
+
+  const opened = <T>(
+    origin: string,
+    signal: AbortSignal,
+    work: (opened: Opened) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> =>
+    asOutcome(origin, async () => {
+      const now = await open(signal);
+      if (signal.aborted) return withdrawn(origin);
+      return now.ok ? work(now.value) : now;
+    });
+  return {
+    async reader(signal) {
+      const now = await open(signal);
+      return now.ok ? ok(now.value.git.reader) : now;
+    },
+    readable: (origin, signal) => opened(origin, signal, ({ git }) => readable(git, origin, signal)),
+    bundle: (target, file, signal) =>
+      opened<'written' | 'absent'>(target, signal, async ({ git, directoryOf }) => {
+        const directory = directoryOf(target);
+        return existsSync(directory) ? writeBundle({ git, directory, signal }, file) : ok('absent');
+      }),
+    look: (asked, use, signal) =>
+      opened(asked.origin, signal, async ({ git, directoryOf }) => {
+        // No target has this name.
+        const directory = directoryOf('_look');
+        if (lookedAt !== asked.origin) await removeTree(directory);
+        lookedAt = asked.origin;
+        return lookAt(git, { ...asked, directory }, use, signal);
+      }),
+    ...pushes.port,
+    resolve: (request, signal) =>
+      opened(request.origin, signal, (now) =>
+        pushes.reading(request, signal, (pushed) => resolve(now, request, pushed, signal)),
+      ),
+    stage: (target, facts, stageName, signal) =>
+      opened(facts.origin, signal, (now) =>
+        pushes.reading({ ...facts, target }, signal, (pushed) =>
+          stage(now, { target, facts, parts: partsOf(now, target, facts, pushed?.directory) }, stageName, signal),
+        ),
+      ),
+  };
+}
+
+interface Opened {
+  readonly git: Git;
+  readonly caches: string;
+  readonly directoryOf: (target: string, submodule?: string | null) => string;
+}
+
+const ownReading = (): Reading => ({ uid: process.geteuid?.() ?? -1, reader: null, originOwners: [] });
+
+const malformed = (commit: string): Outcome<never> =>
+  refused(refusal('source-commit-malformed', `The bytes of the commit ${commit} are not those of a proper commit.`));
+
+/** What git itself cannot deliver is a refusal; everything else that is thrown goes on. */
+async function asOutcome<T>(origin: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof GitOutputTooLarge) return refused(refusal('source-too-large', `${origin}: ${error.message}.`));
+    if (error instanceof EndedEarly) return refused(refusal('source-unreachable', `${origin}: ${error.message}.`));
+    throw error;
+  }
+}

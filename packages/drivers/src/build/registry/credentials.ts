@@ -1,0 +1,57 @@
+import { readFile } from 'node:fs/promises';
+import { jsonOf } from '@idunn/release';
+import { z } from 'zod';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import { RegistryFault } from './fault.ts';
+
+const text = z.string().optional();
+const dockerConfig = z.object({
+  auths: z.record(z.string(), z.object({ auth: text, username: text, password: text })).default({}),
+  credsStore: text,
+  credHelpers: z.record(z.string(), z.string()).default({}),
+});
+
+/** Docker Hub has three names, and `docker login` keeps its entry under a URL. */
+export const apiHost = (name: string): string =>
+  name.replace(/^https?:\/\/|\/.*$/g, '').replace(/^(?:index\.)?docker\.io$/, 'registry-1.docker.io');
+
+export interface RegistryLogin {
+  /** The value of an Authorization header; `null`: there is no login. */
+  readonly basic: string | null;
+  /** For a refusal. It holds no secret (F30). */
+  readonly described: string;
+}
+
+/** What a key of `auths` is for. Podman's may name a namespace or a repository; the path of Docker's means nothing. */
+const scopeOf = (key: string): string =>
+  apiHost(key) + (/^https?:|\/v[12]\/$/.test(key) ? '' : key.replace(/^[^/]*|\/+$/g, ''));
+
+/**
+ * The login for a repository from a file in the format of Docker's config.json. The most specific key counts, as in
+ * containers-auth.json(5). Only a file that was named must exist.
+ */
+export async function loginFor(repository: string, file: string, isNamed: boolean): Promise<RegistryLogin> {
+  const bytes = await readFile(file).catch((error: unknown) => {
+    if (!isNamed && isErrno(error, 'ENOENT', 'ENOTDIR')) return Buffer.from('{}');
+    throw new RegistryFault('registry-denied', `The logins cannot be read: ${messageOf(error)}.`);
+  });
+  // A parser's message would quote the file.
+  const config = dockerConfig.safeParse(jsonOf(bytes)).data;
+  if (config === undefined) throw new RegistryFault('registry-denied', `${file} is not in the format of config.json.`);
+  const of = <T>(all: Record<string, T>): T | undefined =>
+    Object.entries(all)
+      .filter(([key]) => `${repository}/`.startsWith(`${scopeOf(key)}/`))
+      .toSorted(([one], [other]) => scopeOf(other).length - scopeOf(one).length)[0]?.[1];
+  const { auth, username, password } = of(config.auths) ?? {};
+  const pair = auth
+    ? Buffer.from(auth, 'base64')
+    : username && password
+      ? Buffer.from(`${username}:${password}`)
+      : null;
+  if (pair !== null) return { basic: `Basic ${pair.toString('base64')}`, described: `with the login in ${file}` };
+  const helper = of(config.credHelpers) ?? config.credsStore;
+  const why = helper
+    ? `leaves it to docker-credential-${helper}, which Idunn does not run`
+    : `has none for ${repository}`;
+  return { basic: null, described: `without a login: ${file} ${why}` };
+}

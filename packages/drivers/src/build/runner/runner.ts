@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process';
+import { killGroup, ok } from '@idunn/kernel';
+import type { HostNativeGrant, RunnerPort } from '@idunn/release';
+import { onlyThese, withNothing } from '../../system/descriptors.ts';
+import { readStat } from '../../system/linux/proc.ts';
+import { type Bubblewrap, findBubblewrap, pathOf } from '../../system/sandbox/find.ts';
+import { type Aftermath, type Confinement, exitOf } from './confinement.ts';
+import { stepEnvironment, stepMark } from './environment.ts';
+import { endLeftovers } from './leftovers.ts';
+import { letIn } from './let-in.ts';
+import { runStep, type StepSurroundings } from './step.ts';
+import { stepUser } from './step-user.ts';
+
+export interface HostRunnerOptions extends StepSurroundings {
+  /** Opens to steps what is closed to everybody but root; by default looked for in the usual places. */
+  readonly bubblewrap?: Bubblewrap;
+  /** `null`: Idunn's own, even root, as a proof needs to show what protects. By default root's steps have another. */
+  readonly user?: null;
+}
+
+/** The runner port of one kind of grant; `createRunner` chooses among them. */
+export interface RunnerOf<Grant> extends Pick<RunnerPort, 'endAll'> {
+  run(
+    request: Parameters<RunnerPort['run']>[0] & { readonly grant: Grant },
+    signal: AbortSignal,
+    line: (text: string) => void,
+  ): ReturnType<RunnerPort['run']>;
+}
+
+/**
+ * Runs steps on this machine as Idunn's own user, or where that is root as one without rights: by argv, with a clean
+ * environment and limits on time and output. It does not confine a hostile build; that is for runners that can.
+ */
+export function createHostRunner(options: HostRunnerOptions): RunnerOf<HostNativeGrant> {
+  const onHost = hosted(
+    options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap,
+    options.user === null ? async () => null : stepUser,
+  );
+  return {
+    endAll: (stage) => endLeftovers(stepMark(stage)),
+    run: (request, signal, line) => runStep(options, onHost, request, signal, line),
+  };
+}
+
+const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<HostNativeGrant> => ({
+  async start(site) {
+    const { request, grant, paths, program, directory } = site;
+    const [name, ...words] = request.step.argv;
+    const user = await userOf();
+    const way = user === null ? ok([]) : await letIn(site, user, pathOf(bubblewrap));
+    if (!way.ok) return way;
+    const [opener, ...opening] = way.value;
+    // Node gives up every further group of root's with a user and a group.
+    const as = opener === undefined ? { argv0: name, ...user } : {};
+    const child = withNothing((nothing) =>
+      spawn(opener ?? program, opener === undefined ? words : [...opening, program, ...words], {
+        cwd: directory,
+        env: stepEnvironment(grant, paths, request),
+        ...as,
+        detached: true,
+        stdio: onlyThese(['ignore', 'pipe', 'pipe'], nothing),
+      }),
+    );
+    const stat = readStat(child.pid ?? 0);
+    const sinceTicks = stat.kind === 'seen' ? BigInt(stat.value.startTime) : 0n;
+    return ok({
+      child,
+      exit: exitOf(child),
+      kill() {
+        // Only before the leader was reaped does its number surely name its group (F12).
+        if (child.exitCode === null && child.signalCode === null) killGroup(child);
+      },
+      async cleared() {
+        await endLeftovers(stepMark(request.stage, request.requestId), sinceTicks);
+        return NOTHING_MORE;
+      },
+    });
+  },
+});
+
+const NOTHING_MORE: Aftermath = { contacted: [], note: null, stuck: false, ended: (exit) => exit };

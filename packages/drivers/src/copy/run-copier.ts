@@ -1,8 +1,0 @@
-import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
-import { type CopySite, runProgram } from './run-program.ts';
-
-const COPIER = new URL(import.meta.url.endsWith('.ts') ? './copier.ts' : './copier.js', import.meta.url);
-
-/** Has a state copied by a process of its own. */
-export const runCopier = (orders: CopyOrders, site: CopySite): Promise<CopyAnswer> =>
-  runProgram<CopyAnswer>(COPIER, orders, site);

@@ -1,2 +1,0 @@
-export { createMigrationDriver } from './driver.ts';
-export { grantFile } from './grant-book.ts';

@@ -1,0 +1,161 @@
+import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pause, refusal } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { Copy, Kept } from '@idunn/region';
+import { isThere } from '../../state/sqlite-lease/exchange.ts';
+import { Turns } from '../../system/turns.ts';
+import { KEEP_MS } from '../database-copies/deps.ts';
+import { sentence } from './attempt.ts';
+import { markNoteOf, readMarkNote } from './marks.ts';
+import { isEmpty, move, pathsIn } from './moving.ts';
+import { makePrivate, removeNote, writeNote } from './notes.ts';
+import type { CopiesOptions } from './options.ts';
+import { type CopiedStore, directoryOf, type StorePlaces } from './places.ts';
+import type { StoreCopier } from './store-copier.ts';
+
+/** Data that has left a service's place. */
+interface Aside extends Kept {
+  readonly id: string;
+  readonly atMs: number;
+  readonly stores: readonly CopiedStore[];
+  readonly released: Copy | null;
+  /** What is still to be moved, from which root. */
+  readonly moving: { readonly root: string; readonly paths: readonly string[] } | null;
+  /** `unproven`: to be compared with `released`. `equal`: deleted after some days. `waste`: deleted now. */
+  readonly state: 'unproven' | 'equal' | 'kept' | 'waste';
+}
+
+const SWEEP_MS = 600_000;
+
+/** Sets data aside, proves that what was released is in the bucket, and deletes only what is proven or dismissed. */
+export class Asides {
+  readonly #options: CopiesOptions;
+  readonly #copierOf: (store: CopiedStore) => StoreCopier;
+  readonly #changed: (service: string) => void;
+  readonly #all = new Map<string, Aside>();
+  readonly #turns = new Turns();
+  readonly #ending = new AbortController();
+
+  constructor(
+    options: CopiesOptions,
+    copierOf: (store: CopiedStore) => StoreCopier,
+    changed: (service: string) => void,
+  ) {
+    this.#options = options;
+    this.#copierOf = copierOf;
+    this.#changed = changed;
+    const notes = join(options.directory, 'aside');
+    for (const name of isThere(notes) ? readdirSync(notes).filter((each) => each.endsWith('.json')) : []) {
+      const aside = JSON.parse(readFileSync(join(notes, name), 'utf8')) as Aside;
+      this.#all.set(aside.id, aside);
+    }
+    void this.#keepSweeping();
+  }
+
+  kept(): readonly Kept[] {
+    return [...this.#all.values()]
+      .filter(({ state }) => state === 'kept')
+      .map(({ service, stamp, path, lastWriteMs }) => ({ service, stamp, path, lastWriteMs }));
+  }
+
+  /** `stamp` is for data without a mark. `waste` is what an install left half done. */
+  async put(places: StorePlaces, what: Copy | 'unknown' | 'waste', stamp: number): Promise<void> {
+    const { service, root, stores } = places;
+    const paths = pathsIn(places);
+    if (root === null || paths.length === 0) return removeNote(markNoteOf(places.directory));
+    const atMs = this.#options.clock.wallMs();
+    const marked = (await readMarkNote(places))?.mark.stamp ?? stamp;
+    let id = `${service}-${marked}-${Math.trunc(atMs)}`;
+    while (this.#all.has(id)) id += '+';
+    const written = paths.filter((path) => !path.endsWith('-shm')).map((path) => lstatSync(join(root, path)));
+    const lastWriteMs = written.some((each) => each.isDirectory())
+      ? null
+      : Math.max(0, ...written.map((s) => s.mtimeMs));
+    const isWaste = what === 'waste' || paths.every((path) => isEmpty(join(root, path)));
+    const released = typeof what === 'string' ? null : what;
+    const state = isWaste ? 'waste' : released === null ? 'kept' : 'unproven';
+    const path = join(places.work, 'aside', id);
+    const moving = { root, paths };
+    await this.#save({ id, service, stamp: marked, path, lastWriteMs, atMs, stores, released, moving, state });
+    await this.finishMoving(service);
+    void this.#sweep();
+  }
+
+  /** Comes before anything looks at the service's place, which may hold half of the data after a death. */
+  async finishMoving(service: string): Promise<void> {
+    for (const aside of this.#all.values()) {
+      if (aside.service !== service || aside.moving === null) continue;
+      const { root, paths } = aside.moving;
+      await removeNote(markNoteOf(directoryOf(this.#options, service)));
+      await makePrivate(aside.path);
+      for (const path of paths) await move({ root, path }, { root: aside.path, path });
+      await this.#save({ ...aside, moving: null });
+    }
+  }
+
+  async dismiss(service: string): Promise<void> {
+    for (const aside of this.#all.values()) {
+      if (aside.service !== service || aside.state !== 'kept') continue;
+      await this.#save({ ...aside, state: 'waste' });
+      await this.#turns.take(aside.id, () => this.#remove(aside));
+    }
+  }
+
+  /** Answers when what is due has been proven or deleted. What fails is tried again in the next sweep. */
+  #sweep(): Promise<void> {
+    return this.#turns.take('', async () => {
+      for (const { id } of this.#all.values()) await this.#turns.take(id, () => this.#tend(id)).catch(() => {});
+    });
+  }
+
+  close(): void {
+    this.#ending.abort();
+  }
+
+  async #keepSweeping(): Promise<void> {
+    while (!this.#ending.signal.aborted) {
+      await this.#sweep();
+      await pause(this.#options.timers, SWEEP_MS, this.#ending.signal);
+    }
+  }
+
+  async #tend(id: string): Promise<void> {
+    const { clock, keepMs = KEEP_MS, alarm } = this.#options;
+    const aside = this.#all.get(id);
+    if (aside === undefined || aside.moving !== null || this.#ending.signal.aborted) return;
+    const isOld = clock.wallMs() - aside.atMs > keepMs;
+    if (aside.state === 'waste' || (aside.state === 'equal' && isOld)) return this.#remove(aside);
+    if (aside.state !== 'unproven' || aside.released === null) return;
+    const { stamp, positions } = aside.released;
+    for (const store of aside.stores) {
+      const path = join(aside.path, store.path);
+      if (!isThere(path) || (store.kind === 'sqlite' && isEmpty(path))) continue;
+      const found = await this.#copierOf(store).differs(store, { stamp, position: positions[store.id] ?? 0 }, path);
+      if (found.kind === 'absent') continue;
+      if (this.#ending.signal.aborted || (found.kind === 'unknown' && !isOld)) return;
+      await this.#save({ ...aside, state: 'kept' });
+      const [code, because] =
+        found.kind === 'seen' ? (['copy-differs', found.value] as const) : (['copy-unproven', found.because] as const);
+      const what = `The released copy of ${store.id} of ${aside.service} was compared with ${path}, which is kept`;
+      return alarm(aside.service, refusal(code, sentence(what, because)));
+    }
+    await this.#save({ ...aside, state: 'equal' });
+  }
+
+  async #save(aside: Aside): Promise<void> {
+    await writeNote(this.#noteOf(aside), aside);
+    this.#all.set(aside.id, aside);
+    this.#changed(aside.service);
+  }
+
+  async #remove(aside: Aside): Promise<void> {
+    await removeTree(aside.path);
+    await removeNote(this.#noteOf(aside));
+    this.#all.delete(aside.id);
+  }
+
+  #noteOf({ id }: Aside): string {
+    return join(this.#options.directory, 'aside', `${id}.json`);
+  }
+}

@@ -1,0 +1,70 @@
+import { join } from 'node:path';
+import { readPlainFileSync } from '@idunn/kernel';
+import type { Mark } from '@idunn/region';
+import { isThere, RESTORED, RESTORING } from '../../state/sqlite-lease/exchange.ts';
+import type { DatabaseCopier } from '../database-copies/driver.ts';
+import { isSameMark } from '../database-copies/guard/mark-row.ts';
+import { all } from './attempt.ts';
+import { readNote, writeNote } from './notes.ts';
+import { databasesOf, type StorePlaces } from './places.ts';
+
+/** The mark is written to this note first and to the databases then, so that a death in between loses neither. */
+interface MarkNote {
+  readonly mark: Mark;
+  /** What the databases carried before. */
+  readonly before: readonly Mark[];
+  /** The stores that existed, by their path. */
+  readonly present: readonly string[];
+  /** The last `idunn restore` of the state. A backup brings an old mark, or none. */
+  readonly restored: string | null;
+}
+
+type Rows = Pick<DatabaseCopier, 'readMark' | 'writeMark'>;
+
+export const markNoteOf = (directory: string): string => join(directory, 'mark.json');
+
+export const readMarkNote = ({ directory }: StorePlaces): Promise<MarkNote | null> => readNote(markNoteOf(directory));
+
+const restoredOf = ({ root }: StorePlaces): string | null =>
+  root === null ? null : (readPlainFileSync(join(root, RESTORED), { limitBytes: 1_024 })?.toString('utf8') ?? null);
+
+const rowsOf = (places: StorePlaces, rows: Rows): Promise<readonly (Mark | null)[]> =>
+  all(databasesOf(places).map((store) => rows.readMark(store)));
+
+export async function writeMark(places: StorePlaces, rows: Rows, mark: Mark): Promise<void> {
+  const before = (await rowsOf(places, rows)).filter((row) => row !== null);
+  const present = places.stores.map(({ root, path }) => join(root, path)).filter(isThere);
+  const note: MarkNote = { mark, before, present, restored: restoredOf(places) };
+  await writeNote(markNoteOf(places.directory), note);
+  await all(databasesOf(places).map((store) => rows.writeMark(store, mark)));
+  // From here a database with the earlier mark is a stale one.
+  if (before.some((row) => !isSameMark(mark, row)))
+    await writeNote(markNoteOf(places.directory), { ...note, before: [] });
+}
+
+/**
+ * The mark of the data in its place; `null` when that is not the data that was marked. It finishes a marking.
+ * `sent`: the stamp that is being sent. Whatever the program puts in the place meanwhile is its data.
+ */
+export async function readMark(places: StorePlaces, rows: Rows, sent?: number): Promise<Mark | null> {
+  const note = await readMarkNote(places);
+  if (note === null) return null;
+  const { root, stores } = places;
+  // An unmounted disk looks like data that has gone (I10).
+  if (root !== null && !isThere(root) && note.present.length > 0) throw new Error(`${root} is missing`);
+  if (root !== null && isThere(join(root, RESTORING))) throw new Error(`a restore is at work in ${root}`);
+  const paths = stores.map((store) => join(store.root, store.path));
+  const isRestored = restoredOf(places) !== note.restored;
+  const isVouched = isRestored || sent === note.mark.stamp;
+  if (!isVouched && paths.some((path) => note.present.includes(path) && !isThere(path))) return null;
+  const carried = await rowsOf(places, rows);
+  // A database without a row was made by the program after the mark was written.
+  const isOurs = (row: Mark | null): boolean =>
+    row === null || [note.mark, ...note.before].some((mark) => isSameMark(mark, row));
+  if (!isVouched && !carried.every(isOurs)) return null;
+  const lacks = databasesOf(places).some(
+    (store, at) => !isSameMark(note.mark, carried[at] ?? null) && isThere(join(store.root, store.path)),
+  );
+  if (isRestored || lacks) await writeMark(places, rows, note.mark);
+  return note.mark;
+}

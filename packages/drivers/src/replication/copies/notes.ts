@@ -1,0 +1,35 @@
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { replaceFile, syncToDisk } from '@idunn/kernel';
+import { isErrno } from '../../system/errors.ts';
+
+/** Reads a small JSON file of our own; `null` when it is missing, or a power cut tore one that was not synced. */
+export async function readNote<T>(path: string): Promise<T | null> {
+  try {
+    return JSON.parse(await readFile(path, 'utf8')) as T;
+  } catch (error) {
+    if (error instanceof SyntaxError || isErrno(error, 'ENOENT')) return null;
+    throw error;
+  }
+}
+
+export async function writeNote(path: string, note: object, survives?: 'process'): Promise<void> {
+  await makePrivate(dirname(path));
+  const written = await replaceFile(path, JSON.stringify(note), survives);
+  if (written.kind !== 'durable') throw new Error(`${path} cannot be written: ${written.because}`);
+}
+
+export async function removeNote(path: string): Promise<void> {
+  try {
+    await rm(path);
+    await syncToDisk(dirname(path));
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) throw error;
+  }
+}
+
+export async function makePrivate(directory: string): Promise<void> {
+  const first = await mkdir(directory, { recursive: true, mode: 0o700 });
+  if (first === undefined) return;
+  for (let made = directory; made.length >= first.length; made = dirname(made)) await syncToDisk(dirname(made));
+}

@@ -1,0 +1,85 @@
+import { constants, lstat, open, readFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { must } from './attempt.ts';
+import { makePrivate } from './notes.ts';
+import type { CopiesOptions } from './options.ts';
+import type { StorePlace } from './store-copier.ts';
+
+export interface CopiedStore extends StorePlace {
+  readonly kind: 'sqlite' | 'files';
+}
+
+/** Where the data of one service lies on this machine. */
+export interface StorePlaces {
+  readonly service: string;
+  /** `null`: it has no state. */
+  readonly root: string | null;
+  /** Private: the mark, and notes of work that has begun. */
+  readonly directory: string;
+  /** On the file system of `root`, so that data of any size comes and goes by a rename. */
+  readonly work: string;
+  /** An outer store comes before those inside it. */
+  readonly stores: readonly CopiedStore[];
+}
+
+export const directoryOf = ({ directory }: CopiesOptions, service: string): string =>
+  join(directory, 'services', service);
+
+export const databasesOf = ({ stores }: StorePlaces): readonly CopiedStore[] =>
+  stores.filter(({ kind }) => kind === 'sqlite');
+
+export async function placesOf(options: CopiesOptions, service: string): Promise<StorePlaces> {
+  const { root, stores, filesEvery } = must(await options.storesOf(service));
+  const directory = directoryOf(options, service);
+  await makePrivate(directory);
+  if (root === null) return { service, root, directory, work: directory, stores: [] };
+  const work = await workBeside(root, directory);
+  const requireState = async (): Promise<void> => {
+    const gone = await options.whyStateGone?.(service);
+    if (gone) throw new Error(gone.reason.replace(/\.$/, ''));
+  };
+  const found: CopiedStore[] = [];
+  for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
+    // Its server keeps it, not this machine.
+    if (kind === 'postgres') continue;
+    const inside = stores.filter((other) => other.kind !== 'postgres' && other.path.startsWith(`${path}/`));
+    const inner = inside.map((other) => other.path.slice(path.length + 1));
+    found.push({ service, id, kind, root, path, inner, work: join(work, 'stores', id), filesEvery, requireState });
+    await makePrivate(join(work, 'stores', id));
+  }
+  return { service, root, directory, work, stores: found };
+}
+
+/** Our own directory if it is on the root's file system; else one beside the root; in it if it is a mount point. */
+async function workBeside(root: string, directory: string): Promise<string> {
+  const device = await deviceOf(root);
+  if (device === (await deviceOf(directory))) return directory;
+  const beside = join(dirname(root), `${OWN_FILES}copies-${basename(root)}`);
+  const inside = join(root, `${OWN_FILES}copies`);
+  const isMade = (path: string): Promise<boolean> =>
+    makePrivate(path).then(
+      () => true,
+      () => false,
+    );
+  const work = device === (await deviceOf(dirname(root))) && (await isMade(beside)) ? beside : inside;
+  await makePrivate(work);
+  const status = await lstat(work);
+  if (!status.isDirectory() || status.uid !== process.geteuid?.()) throw new Error(`${work} is not Idunn’s own`);
+  return work;
+}
+
+/**
+ * Of the path, or of the nearest directory above it that exists. The mount counts too: a rename does not cross from one
+ * bind mount to another of the same device.
+ */
+async function deviceOf(path: string): Promise<string> {
+  try {
+    await using handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+    const mount = /^mnt_id:\s*(\d+)/m.exec(await readFile(`/proc/self/fdinfo/${handle.fd}`, 'utf8'))?.[1];
+    return `${(await handle.stat()).dev} ${mount}`;
+  } catch (error) {
+    if (path === dirname(path)) throw error;
+    return deviceOf(dirname(path));
+  }
+}

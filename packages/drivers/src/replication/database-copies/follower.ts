@@ -1,0 +1,70 @@
+import { pause } from '@idunn/kernel';
+import type { Following, FollowPace } from '@idunn/region';
+import { messageOf } from '../../system/errors.ts';
+import type { Means } from './deps.ts';
+import type { FollowedDatabase } from './followed.ts';
+
+/** How often it asks for the next piece and lists all, and how old the last look at a current copy may be. */
+const PACES = {
+  warm: { everyMs: 5_000, listMs: 60_000, behindMs: 30_000 },
+  close: { everyMs: 50, listMs: 2_000, behindMs: 1_000 },
+} as const;
+const RETRY_MS = 1_000;
+
+/** Keeps a followed copy up with the bucket, at one pace. */
+export class Follower {
+  readonly copy: FollowedDatabase;
+  readonly pace: FollowPace;
+  readonly #means: Means;
+  readonly #service: string;
+  readonly #ending = new AbortController();
+  readonly #loop: Promise<void>;
+  /** When the last look began that left the copy whole. */
+  #currentMs = Number.NEGATIVE_INFINITY;
+  #problem: string | null = null;
+
+  constructor(means: Means, service: string, copy: FollowedDatabase, pace: FollowPace) {
+    this.#means = means;
+    this.#service = service;
+    this.copy = copy;
+    this.pace = pace;
+    this.#loop = this.#run();
+  }
+
+  get following(): Following {
+    const isCurrent = this.#means.clock.monotonicMs() - this.#currentMs <= PACES[this.pace].behindMs;
+    const state = isCurrent ? 'current' : 'fetching';
+    return { stamp: this.copy.stamp, pace: this.pace, state, problem: this.#problem };
+  }
+
+  end(): Promise<void> {
+    this.#ending.abort();
+    return this.#loop;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, timers } = this.#means;
+    const { everyMs, listMs } = PACES[this.pace];
+    const { signal } = this.#ending;
+    let listedMs = Number.NEGATIVE_INFINITY;
+    while (!signal.aborted) {
+      const beganMs = clock.monotonicMs();
+      const before = this.following;
+      const lists = beganMs - listedMs >= listMs;
+      let isThere = false;
+      try {
+        isThere = await this.copy.catchUp(lists, signal);
+        if (lists) listedMs = beganMs;
+        if (isThere && this.pace === 'close' && !this.copy.isChecked) await this.copy.check(signal);
+        if (isThere) this.#currentMs = beganMs;
+        this.#problem = null;
+      } catch (error) {
+        isThere = false;
+        this.#problem = messageOf(error);
+      }
+      const { state, problem } = this.following;
+      if (!signal.aborted && (state !== before.state || problem !== before.problem)) this.#means.changed(this.#service);
+      await pause(timers, isThere ? everyMs : Math.max(everyMs, this.#problem === null ? 0 : RETRY_MS), signal);
+    }
+  }
+}

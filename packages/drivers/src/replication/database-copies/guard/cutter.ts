@@ -1,0 +1,178 @@
+import { join } from 'node:path';
+import type { Clock } from '@idunn/kernel';
+import { isThere, RESTORING } from '../../../state/sqlite-lease/exchange.ts';
+import { type Pages, writePiece } from '../piece.ts';
+import { allPages, changedPages, holds, type LogIndex, LogLost, readIndex } from './log.ts';
+import { OpenDatabase } from './open-database.ts';
+import type { Guarded } from './protocol.ts';
+import { type Cursor, spooled, writeCursor } from './spool.ts';
+
+/**
+ * Cuts one database into pieces. It always has a read transaction open that began at or before the last commit which it
+ * has cut. No checkpoint passes that commit, and SQLite begins a new log only once all of the old one is checkpointed.
+ * So whoever checkpoints, and however, no frame is overwritten before it is in a piece.
+ */
+export class Cutter {
+  cursor: Cursor;
+  /** Of a full copy that is being written. */
+  percent: number | null = null;
+  database: OpenDatabase | null = null;
+  /** As the last cut saw it. */
+  index: LogIndex | null = null;
+  untilMs = 0;
+  /** When the last piece was cut, by the monotonic clock. */
+  changedMs = 0;
+  readonly #place: Guarded;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  #endReading: (() => void) | null = null;
+  /** The reader has been open since the cursor's commit was cut. */
+  #isUnbroken = false;
+
+  constructor(place: Guarded, cursor: Cursor, clock: Clock, signal: AbortSignal) {
+    this.#place = place;
+    this.cursor = cursor;
+    this.#clock = clock;
+    this.#signal = signal;
+  }
+
+  async move(change: Partial<Cursor>): Promise<void> {
+    const cursor = { ...this.cursor, ...change, boot: this.#clock.bootId };
+    await writeCursor(this.#place.directory, cursor);
+    this.cursor = cursor;
+  }
+
+  /** Opens the database that lies in the place now. */
+  async open(): Promise<OpenDatabase | null> {
+    if (await this.#isOverwritten()) {
+      await this.move({ log: null });
+      await this.close();
+    }
+    if (this.database?.isCurrent === false) await this.close();
+    if (this.database === null && isThere(join(this.#place.root, RESTORING))) throw new Error('it is being restored');
+    this.database ??= await OpenDatabase.open(this.#place);
+    this.#endReading ??= this.database?.read() ?? null;
+    return this.database;
+  }
+
+  /** With nothing left to checkpoint before our reader, SQLite does not write to the file. So `cp` or the like did. */
+  async #isOverwritten(): Promise<boolean> {
+    const { database, index } = this;
+    if (database === null || index === null || !this.#isUnbroken || index.copiedBack < index.frames) return false;
+    return (await database.files.database.stat()).mtimeMs !== index.modifiedMs;
+  }
+
+  /** The database is exactly the cursor's position. */
+  async adopt(): Promise<void> {
+    const database = await this.open();
+    const index = database === null ? null : await readIndex(database.files);
+    if (database === null || index?.frames !== 0) return;
+    await this.move({ inode: database.inode, log: placeOf(index) });
+    this.#isUnbroken = true;
+  }
+
+  /** Spools what was committed since the last cut. `fullAt`: the position of a full piece, should one be needed. */
+  async cut(fullAt: number | null): Promise<void> {
+    const untilMs = this.#clock.wallMs();
+    const database = await this.open();
+    if (database === null) await this.#cutNothing(fullAt, untilMs);
+    else {
+      let ending: (() => void) | null = database.read();
+      try {
+        const index = await readIndex(database.files);
+        await this.#spool(database, index, fullAt, untilMs);
+        [ending, this.#endReading] = [this.#endReading, ending];
+        this.index = index;
+        this.#isUnbroken = true;
+      } catch (error) {
+        if (error instanceof LogLost) await this.move({ log: null });
+        throw error;
+      } finally {
+        this.percent = null;
+        ending?.();
+        if (this.cursor.log === null) this.#letLogGo(database);
+      }
+    }
+    this.untilMs = untilMs;
+  }
+
+  /** A full copy needs no old frame, so the log must not grow while none can be made. */
+  #letLogGo(database: OpenDatabase): void {
+    this.#endReading?.();
+    this.#endReading = null;
+    this.#isUnbroken = false;
+    database.checkpoint();
+  }
+
+  async #spool(database: OpenDatabase, index: LogIndex, fullAt: number | null, untilMs: number): Promise<void> {
+    const { files, inode } = database;
+    const after = await this.#framesCut(database, index);
+    if (after === index.frames) {
+      if (this.cursor.log?.salts !== index.salts) await this.move({ log: placeOf(index) });
+      return;
+    }
+    if (after === null && this.cursor.log !== null) await this.move({ log: null });
+    const to = after === null ? fullAt : this.cursor.position + 1;
+    if (to === null) throw new Error('it needs a full copy');
+    const head = { from: after === null ? 0 : to - 1, to, pageBytes: index.pageBytes, pages: index.pages, untilMs };
+    const pages = after === null ? this.#counted(allPages(files, index), index) : changedPages(files, index, after);
+    // What the bucket gets is on this disk first, so that a power cut cannot leave the database behind its copy (R7).
+    const synced = [files.log, ...(after === null ? [files.database] : [])].map((file) => file.datasync());
+    const done = await Promise.allSettled([writePiece(spooled(this.#place.directory, head), head, pages), ...synced]);
+    for (const each of done) if (each.status === 'rejected') throw each.reason;
+    await this.move({ position: to, inode, log: placeOf(index) });
+    this.changedMs = this.#clock.monotonicMs();
+  }
+
+  /** How many frames of the present log are in pieces; `null` when commits may have been missed. */
+  async #framesCut({ files, inode }: OpenDatabase, index: LogIndex): Promise<number | null> {
+    const { log } = this.cursor;
+    if (log === null || this.cursor.inode !== inode) return null;
+    if (log.salts !== index.salts) return this.#isUnbroken ? 0 : null;
+    if (log.frames > index.frames) return null;
+    return (this.#isUnbroken && log.frames === 0) || (await holds(files, log, index.pageBytes)) ? log.frames : null;
+  }
+
+  /** A program may make its database late. One that has vanished keeps its last copy. */
+  async #cutNothing(fullAt: number | null, untilMs: number): Promise<void> {
+    if (this.cursor.inode !== null) throw new Error('it is missing');
+    if (this.cursor.log !== null) return;
+    if (fullAt === null) throw new Error('it needs a full copy');
+    const head = { from: 0, to: fullAt, pageBytes: 0, pages: 0, untilMs };
+    await writePiece(spooled(this.#place.directory, head), head, []);
+    await this.move({ position: fullAt, log: { salts: '', frames: 0, checksum: '' } });
+  }
+
+  async *#counted(pages: Pages, index: LogIndex): Pages {
+    let count = 0;
+    for await (const batch of pages) {
+      this.#signal.throwIfAborted();
+      count += batch.length;
+      this.percent = (100 * count) / index.pages;
+      yield batch;
+    }
+  }
+
+  async close(): Promise<void> {
+    const { database, index } = this;
+    this.database = null;
+    this.index = null;
+    this.#endReading = null;
+    this.#isUnbroken = false;
+    // It is closed all the same, and SQLite then does with the log what it would do without us.
+    if (database !== null && index !== null) await this.#takeLogAlong(database, index).catch(() => {});
+    await database?.close();
+  }
+
+  /**
+   * Without us, the last connection would have emptied the log before the file was renamed. Now SQLite would apply it
+   * to the next file in the place. A commit after the last cut may be that file's, and then the log stays.
+   */
+  async #takeLogAlong(database: OpenDatabase, last: LogIndex): Promise<void> {
+    if (database.isCurrent || isThere(join(this.#place.root, RESTORING))) return;
+    const { salts, frames } = await readIndex(database.files);
+    if (salts === last.salts && frames === last.frames && database.hasLeftLog) database.emptyLog();
+  }
+}
+
+const placeOf = ({ salts, frames, checksum }: LogIndex): Cursor['log'] => ({ salts, frames, checksum });

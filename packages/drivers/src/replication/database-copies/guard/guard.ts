@@ -1,0 +1,194 @@
+import { join } from 'node:path';
+import { type Clock, pause, type Timers, within } from '@idunn/kernel';
+import { Turns } from '../../../system/turns.ts';
+import { removeNote } from '../../copies/notes.ts';
+import type { StorePosition } from '../../copies/store-copier.ts';
+import { writePiece } from '../piece.ts';
+import { Cutter } from './cutter.ts';
+import { allPages } from './log.ts';
+import { settleLog, tidyLog } from './new-log.ts';
+import { type CutAnswer, type CutOrder, type Guarded, type HoldOrder, LOG_LIMIT_BYTES } from './protocol.ts';
+import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn } from './spool.ts';
+
+/** A cut that takes longer is answered as at work. */
+const ANSWER_MS = 1_000;
+/** Without an order for so long, as while the daemon or the bucket is away, it cuts by itself to keep the log short. */
+const ALONE_MS = 5_000;
+/** The least time between two holds of the writers. */
+const HOLD_EVERY_MS = 1_000;
+/** A database that nobody has written for so long is checkpointed whole. */
+const QUIET_MS = 5_000;
+const WAITING_LIMIT = 1_000;
+/** Changes that wait may take so much space, or as much as the database. */
+const SPOOL_LIMIT_BYTES = 256 * 1_048_576;
+
+/** Carries out the orders for one database, one after the other. */
+export class LogGuard {
+  readonly #place: Guarded;
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  readonly #spoolLimitBytes: number;
+  readonly #turns = new Turns();
+  readonly #ending = new AbortController();
+  #cutter: Cutter | null = null;
+  #cutting: { readonly order: CutOrder; readonly answer: Promise<CutAnswer> } | null = null;
+  #last: { readonly atMs: number; readonly logLimitBytes: number } | null = null;
+  #heldMs = Number.NEGATIVE_INFINITY;
+
+  constructor(place: Guarded, clock: Clock, timers: Timers, spoolLimitBytes: number = SPOOL_LIMIT_BYTES) {
+    this.#spoolLimitBytes = spoolLimitBytes;
+    this.#place = place;
+    this.#clock = clock;
+    this.#timers = timers;
+    void this.#keepAlone();
+  }
+
+  isAt({ root, path }: Guarded): boolean {
+    return root === this.#place.root && path === this.#place.path;
+  }
+
+  async hold(order: HoldOrder): Promise<{ readonly base: StorePosition | null }> {
+    const known = this.#cutter?.cursor;
+    // A full copy may have the turn for minutes.
+    if (known?.stamp === order.stamp && this.#cutter?.database !== null) return { base: known.base };
+    return this.#inTurn(async () => {
+      const cutter = await this.#under(order);
+      // The first cut says what is wrong with a database that cannot be opened.
+      await cutter.open().catch(() => {});
+      return { base: cutter.cursor.base };
+    });
+  }
+
+  async cut(order: CutOrder): Promise<CutAnswer> {
+    this.#last = { atMs: this.#clock.monotonicMs(), logLimitBytes: order.logLimitBytes };
+    const earlier = this.#cutting?.order;
+    const done = (): void => {
+      this.#cutting = null;
+      // After the answer has gone out.
+      if (order.mayTidy) this.#timers.after(1, () => void this.#inTurn(() => this.#tidy()).catch(() => {}));
+    };
+    this.#cutting ??= { order, answer: this.#inTurn(() => this.#cut(order)).finally(done) };
+    const answer = await within(this.#timers, ANSWER_MS, this.#cutting.answer);
+    if (answer === 'late') return { kind: 'at-work', percent: this.#cutter?.percent ?? null };
+    if (earlier === undefined || answer.kind !== 'cut') return answer;
+    // Where every cut is slow, nothing would be uploaded if each order waited for its own.
+    const fits = earlier.stamp === order.stamp && earlier.stored === order.stored && earlier.highest === order.highest;
+    return fits && answer.waiting.length > 0 ? { ...answer, isEarlier: true } : this.cut(order);
+  }
+
+  async #cut(order: CutOrder): Promise<CutAnswer> {
+    const { directory } = this.#place;
+    const { stored, highest } = order;
+    const cutter = await this.#under(order);
+    const before = cutter.cursor.position;
+    await pruneSpool(directory, stored, before);
+    const leadsOn = before >= highest && (await waitingIn(directory, stored, before)) !== null;
+    if (!leadsOn && cutter.cursor.log !== null) await cutter.move({ log: null });
+    if (cutter.cursor.log === null) await pruneSpool(directory, 0, 0);
+    await cutter.cut(Math.max(before, highest) + 1);
+    const { position } = cutter.cursor;
+    const waiting = (await waitingIn(directory, stored, position)) ?? [];
+    return { kind: 'cut', position, untilMs: cutter.untilMs, waiting: waiting.slice(0, WAITING_LIMIT) };
+  }
+
+  adopt(at: StorePosition): Promise<void> {
+    return this.#inTurn(async () => {
+      await this.#cutter?.close();
+      await pruneSpool(this.#place.directory, 0, 0);
+      const cursor = { ...at, base: null, inode: null, log: null };
+      this.#cutter = new Cutter(this.#place, cursor, this.#clock, this.#ending.signal);
+      await this.#cutter.adopt();
+    });
+  }
+
+  /** Cuts go on meanwhile: a reader of its own keeps the pages as they were. */
+  async snapshot(order: HoldOrder, file: string): Promise<{ readonly position: number } | null> {
+    const begun = await this.#inTurn(async () => {
+      const cutter = await this.#under(order);
+      const database = await cutter.open();
+      if (database === null) return null;
+      const end = database.read();
+      await cutter.cut(null).catch((error: unknown) => {
+        end();
+        throw error;
+      });
+      return { database, end, index: cutter.index, to: cutter.cursor.position, untilMs: cutter.untilMs };
+    });
+    if (begun === null || begun.index === null) return null;
+    const { database, end, index, to, untilMs } = begun;
+    const head = { from: 0, to, untilMs, pageBytes: index.pageBytes, pages: index.pages };
+    await writePiece(file, head, allPages(database.files, index)).finally(end);
+    return { position: to };
+  }
+
+  renew(order: HoldOrder): Promise<void> {
+    return this.#inTurn(async () => (await this.#under(order)).move({ log: null }));
+  }
+
+  release(forget: boolean): Promise<void> {
+    this.#ending.abort();
+    return this.#turns.take('', async () => {
+      await this.#cutter?.close();
+      if (!forget) return;
+      await removeNote(join(this.#place.directory, 'cursor.json'));
+      await pruneSpool(this.#place.directory, 0, 0);
+    });
+  }
+
+  /** The cutter, with a cursor of the order's stamp. It goes on where its pieces are those that follow the source. */
+  async #under({ stamp, source }: HoldOrder): Promise<Cutter> {
+    const { directory } = this.#place;
+    const none = { stamp: 0, position: 0, base: null, inode: null, log: null };
+    if (this.#cutter === null) {
+      const found: Cursor = (await readCursor(directory)) ?? none;
+      await pruneSpool(directory, 0, found.boot === this.#clock.bootId ? found.position : 0);
+      this.#cutter = new Cutter(this.#place, found, this.#clock, this.#ending.signal);
+    }
+    const { cursor } = this.#cutter;
+    if (cursor.stamp === stamp) return this.#cutter;
+    const goesOn = source?.stamp === cursor.stamp && source.position <= cursor.position && cursor.log !== null;
+    await pruneSpool(directory, source?.position ?? 0, goesOn ? cursor.position : 0);
+    await this.#cutter.move(goesOn ? { stamp, base: source } : { ...none, stamp });
+    return this.#cutter;
+  }
+
+  async #tidy(): Promise<void> {
+    if (this.#cutter === null || this.#last === null) return;
+    if (this.#clock.monotonicMs() - this.#cutter.changedMs >= QUIET_MS) return settleLog(this.#cutter);
+    const mayHold = this.#clock.monotonicMs() - this.#heldMs >= HOLD_EVERY_MS;
+    const limitBytes = mayHold ? this.#last.logLimitBytes : Number.POSITIVE_INFINITY;
+    if (await tidyLog(this.#cutter, limitBytes, this.#timers)) this.#heldMs = this.#clock.monotonicMs();
+  }
+
+  /** A bucket that is away for long must not fill the disk. A full piece stays: it may be on its way. */
+  async #limitSpool(): Promise<void> {
+    if (this.#cutter === null) return;
+    const { index, cursor } = this.#cutter;
+    const { files, bytes } = await changesIn(this.#place.directory);
+    if (bytes <= Math.max(this.#spoolLimitBytes, (index?.pages ?? 0) * (index?.pageBytes ?? 0))) return;
+    if (cursor.log !== null) await this.#cutter.move({ log: null });
+    await dropPieces(files);
+  }
+
+  async #keepAlone(): Promise<void> {
+    const { signal } = this.#ending;
+    while (!signal.aborted) {
+      await pause(this.#timers, ALONE_MS, signal);
+      await this.#inTurn(() => this.#limitSpool()).catch(() => {});
+      if (this.#last !== null && this.#clock.monotonicMs() - this.#last.atMs < ALONE_MS) continue;
+      this.#last ??= { atMs: Number.NEGATIVE_INFINITY, logLimitBytes: LOG_LIMIT_BYTES };
+      // What fails here fails for the next order too, which reports it.
+      await this.#inTurn(async () => {
+        await this.#cutter?.cut(null);
+        await this.#tidy();
+      }).catch(() => {});
+    }
+  }
+
+  #inTurn<T>(act: () => Promise<T>): Promise<T> {
+    return this.#turns.take('', () => {
+      if (this.#ending.signal.aborted) throw new Error('its copying has ended');
+      return act();
+    });
+  }
+}

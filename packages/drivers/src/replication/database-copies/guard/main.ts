@@ -1,0 +1,109 @@
+/** The guard process: it alone opens the databases that are copied, knows no bucket, and outlives the daemon. */
+import { closeSync, existsSync, writeSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { parseArgs } from 'node:util';
+import { holdLock, listenPrivately, pause, refusal, systemClock, systemTimers } from '@idunn/kernel';
+import { readLines, writeLine } from '@idunn/kernel/helper';
+import { isBusy } from '../../../state/sqlite-lease/store-connection.ts';
+import { messageOf } from '../../../system/errors.ts';
+import { Turns } from '../../../system/turns.ts';
+import { LogGuard } from './guard.ts';
+import { readMarkRow, writeMarkRow } from './mark-row.ts';
+import { withConnection } from './open-database.ts';
+import { GUARD_VERSION, type Guarded, type GuardProtocol } from './protocol.ts';
+
+type Asks = GuardProtocol['asks'];
+type Handlers = { readonly [O in keyof Asks]: (ask: Asks[O]) => Promise<GuardProtocol['answers'][O] | void> };
+
+const READY_DESCRIPTOR = 3;
+const BUSY = { forMs: 10_000, everyMs: 2 } as const;
+const LOOK_MS = 2_000;
+
+const { control = '', lock = '' } = parseArgs({
+  options: { control: { type: 'string' }, lock: { type: 'string' } },
+}).values;
+const clock = systemClock();
+const timers = systemTimers;
+const guards = new Map<string, LogGuard>();
+const releases = new Turns();
+const sockets = new Set<Socket>();
+
+/** A guard that is being released has closed its database before the next one opens it. */
+const guardOf = (place: Guarded): Promise<LogGuard> =>
+  releases.take(place.directory, async () => {
+    const { root, path, directory } = place;
+    const known = guards.get(directory);
+    if (known?.isAt(place) === true) return known;
+    await known?.release(false);
+    const guard = new LogGuard({ root, path, directory }, clock, timers);
+    guards.set(directory, guard);
+    return guard;
+  });
+
+async function patiently<T>(act: () => Promise<T>): Promise<T> {
+  for (const untilMs = clock.monotonicMs() + BUSY.forMs; ; await pause(timers, BUSY.everyMs)) {
+    try {
+      return await act();
+    } catch (error) {
+      if (!isBusy(error) || clock.monotonicMs() > untilMs) throw error;
+    }
+  }
+}
+
+const handlers: Handlers = {
+  hello: async () => ({ pid: process.pid, version: GUARD_VERSION }),
+  hold: async (order) => (await guardOf(order)).hold(order),
+  cut: async (order) => (await guardOf(order)).cut(order),
+  adopt: async (order) => (await guardOf(order)).adopt(order.at),
+  snapshot: async (order) => (await guardOf(order)).snapshot(order, order.file),
+  renew: async (order) => (await guardOf(order)).renew(order),
+  release: async (order) => {
+    const guard = await guardOf(order);
+    await releases.take(order.directory, () => {
+      guards.delete(order.directory);
+      return guard.release(order.forget);
+    });
+  },
+  readMark: (place) => patiently(() => withConnection(place, readMarkRow)),
+  writeMark: (order) => patiently(() => withConnection(order, (database) => writeMarkRow(database, order.mark))),
+  end: async () => void timers.after(1, end),
+};
+
+/** It closes no database: the last connection would checkpoint and delete the log, which a next guard can go on in. */
+function end(): void {
+  process.kill(process.pid, 'SIGKILL');
+}
+
+function serve(socket: Socket): void {
+  sockets.add(socket);
+  socket.on('error', () => {}).on('close', () => sockets.delete(socket));
+  readLines(socket, (message) => {
+    const { id, op, ask } = message as { id: number; op: keyof Asks; ask: never };
+    handlers[op](ask).then(
+      (value) => writeLine(socket, { id, ok: true, value: value ?? null }),
+      (error: unknown) => writeLine(socket, { id, ok: false, refusal: refusal('copy-failed', messageOf(error)) }),
+    );
+  });
+}
+
+function tell(line: object): void {
+  try {
+    writeSync(READY_DESCRIPTOR, `${JSON.stringify(line)}\n`);
+    closeSync(READY_DESCRIPTOR);
+  } catch {
+    // Its starter has died; the next daemon finds the socket.
+  }
+}
+
+const held = holdLock(lock);
+if (held.kind === 'held') {
+  await listenPrivately(control, timers, serve);
+  tell({ ready: true });
+  // It is needed for as long as a daemon is linked or a database is guarded, and its fleet's files are there.
+  do await pause(timers, LOOK_MS);
+  while (sockets.size + guards.size > 0 && existsSync(lock));
+  held.release();
+  end();
+} else {
+  tell({ refused: refusal('copy-failed', held.kind === 'elsewhere' ? 'Another guard process runs.' : held.because) });
+}

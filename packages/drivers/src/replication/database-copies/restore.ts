@@ -1,0 +1,50 @@
+import { open } from 'node:fs/promises';
+import type { DatabaseVerdict, Timers } from '@idunn/kernel';
+import { runProgram } from '../../system/run-program.ts';
+import { endOf, newestChain } from './chain.ts';
+import type { Check, Comparison } from './inspection.ts';
+import { applyPiece, type PieceShelf, type StoredPiece } from './shelf.ts';
+
+const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
+const INSPECTION_LIMIT_MS = 6 * 3_600_000;
+
+/** What a process of its own finds in a database that nobody writes: a verdict, or a difference if there is one. */
+export async function inspect(orders: Check, timers: Timers, signal: AbortSignal): Promise<DatabaseVerdict>;
+export async function inspect(orders: Comparison, timers: Timers, signal: AbortSignal): Promise<string | null>;
+export async function inspect(orders: Check | Comparison, timers: Timers, signal: AbortSignal): Promise<unknown> {
+  const site = { activation: 'database-copies', timers, signal, limitMs: INSPECTION_LIMIT_MS };
+  const answer = await runProgram<{ kind: 'done'; found: unknown }>(INSPECTOR, orders, site);
+  if (answer.kind === 'failed') throw new Error(`${orders.file} could not be inspected: ${answer.because}`);
+  return answer.found;
+}
+
+/** Makes the file of a chain that begins with a full piece, and answers its size. */
+export async function restore(
+  shelf: PieceShelf,
+  chain: readonly StoredPiece[],
+  path: string,
+  signal: AbortSignal,
+): Promise<number> {
+  await using file = await open(path, 'w', 0o600);
+  for await (const [piece, bytes] of shelf.read(chain, signal)) await applyPiece(file, piece, bytes, signal);
+  await file.sync();
+  return (await file.stat()).size;
+}
+
+/** The chain to the last position that was cut at or before `atMs`; `null` when the shelf begins later. */
+export async function chainAt(
+  shelf: PieceShelf,
+  atMs: number,
+): Promise<{ readonly chain: readonly StoredPiece[]; readonly untilMs: number } | null> {
+  const pieces = await shelf.list();
+  const ordered = pieces.toSorted((a, b) => a.to - b.to);
+  let limit = 0;
+  for (let [low, high] = [0, ordered.length - 1]; low <= high; ) {
+    const middle = (low + high) >> 1;
+    const head = await shelf.head(ordered[middle] as StoredPiece);
+    if (head.untilMs > atMs) high = middle - 1;
+    else [low, limit] = [middle + 1, head.to];
+  }
+  const chain = newestChain(pieces, limit);
+  return endOf(chain) === 0 ? null : { chain, untilMs: (await shelf.head(chain.at(-1) as StoredPiece)).untilMs };
+}

@@ -1,0 +1,171 @@
+import { pause, within } from '@idunn/kernel';
+import { messageOf } from '../../system/errors.ts';
+import { Turns } from '../../system/turns.ts';
+import { must } from '../copies/attempt.ts';
+import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
+import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';
+import { guardedOf, type Means } from './deps.ts';
+import { type HoldOrder, LOG_LIMIT_BYTES } from './guard/protocol.ts';
+import { spooled } from './guard/spool.ts';
+import type { Span } from './piece.ts';
+import { PieceShelf } from './shelf.ts';
+import { keepUp } from './upkeep.ts';
+
+const COPIES_AT_ONCE = 16;
+const RETRY_MS = 25;
+/** A request that cannot be withdrawn is waited for so long. What lands later is after every named position. */
+const END_MS = 2_000;
+/** The first copy under a stamp lets the program start first: it looks so often whether that is over, and so long. */
+const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
+
+/** Has one database cut at intervals, and uploads the pieces in their order. */
+export class Sender {
+  readonly order: HoldOrder;
+  readonly shelf: PieceShelf;
+  sending: StoreSending;
+  readonly #means: Means;
+  readonly #store: StorePlace;
+  readonly #ending = new AbortController();
+  readonly #flushing = new AbortController();
+  readonly #turns = new Turns();
+  readonly #loops: Promise<unknown>;
+  /** What the bucket holds; `null` when it must be asked. */
+  #known: { stored: number; highest: number; last: Span | null } | null = null;
+
+  constructor(means: Means, store: StorePlace, stamp: number, source: StorePosition | null) {
+    this.#means = means;
+    this.#store = store;
+    this.order = { ...guardedOf(means, store), stamp, source };
+    this.shelf = new PieceShelf(means.bucket, store, stamp);
+    this.sending = { stamp, position: null, untilMs: null, percent: null, problem: null };
+    this.#loops = Promise.all([this.#run(), keepUp(means, store, this, this.#ending.signal)]);
+  }
+
+  /** Stores all that is committed, sees the bucket list it, and answers the position. */
+  async flush(withinMs: number): Promise<number> {
+    const { timers } = this.#means;
+    this.#flushing.abort();
+    const asking = new AbortController();
+    const flushed = async (): Promise<number | 'late'> => {
+      while (!asking.signal.aborted && !this.#ending.signal.aborted) {
+        const position = await this.#round('flush');
+        if (position !== null) return position;
+        await pause(timers, RETRY_MS, asking.signal);
+      }
+      return 'late';
+    };
+    const position = await within(timers, withinMs, flushed()).finally(() => asking.abort());
+    if (position !== 'late') return position;
+    throw new Error(this.sending.problem ?? `the bucket did not have all of it within ${Math.round(withinMs)} ms`);
+  }
+
+  /** The bucket lacks something that it had. */
+  doubt(): Promise<void> {
+    return this.#turns.take('', async () => {
+      this.#known = null;
+    });
+  }
+
+  async end(): Promise<void> {
+    this.#ending.abort();
+    await within(this.#means.timers, END_MS, Promise.all([this.#loops, this.doubt()]));
+  }
+
+  async #run(): Promise<void> {
+    const { clock, timers, copyEveryMs, isBusy } = this.#means;
+    const { signal } = this.#ending;
+    while (!signal.aborted) {
+      const dueMs = clock.monotonicMs() + copyEveryMs;
+      await this.#round((await isBusy(this.#store.service).catch(() => true)) ? 'copy' : 'copy-and-tidy');
+      await pause(timers, dueMs - clock.monotonicMs(), signal);
+    }
+  }
+
+  /** Answers the stored position if it holds all that was committed before the call. */
+  #round(kind: 'flush' | 'copy' | 'copy-and-tidy'): Promise<number | null> {
+    return this.#turns.take('', async () => {
+      try {
+        this.#ending.signal.throwIfAborted();
+        const position = await this.#copy(kind === 'copy-and-tidy');
+        const last = this.#known?.last ?? null;
+        if (kind !== 'flush' || position === null || last === null) return position;
+        if ((await this.shelf.list(last)).length > 0) return position;
+        throw new Error(`the bucket does not list position ${position}`);
+      } catch (error) {
+        this.#known = null;
+        this.#say({ problem: messageOf(error) });
+        return null;
+      }
+    });
+  }
+
+  async #copy(mayTidy: boolean): Promise<number | null> {
+    const { guard, logLimitBytes = LOG_LIMIT_BYTES } = this.#means;
+    const { signal } = this.#ending;
+    this.#known ??= await this.#look();
+    const known = this.#known;
+    const { stored, highest } = known;
+    await this.#store.requireState?.();
+    signal.throwIfAborted();
+    const cut = await guard.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
+    // Writing a full copy counts as the first half of it, and uploading it as the second.
+    if (cut.kind === 'at-work') this.#say({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
+    if (cut.kind === 'at-work') return null;
+    if (cut.waiting.some(isFull)) await this.#store.requireState?.();
+    for (const span of cut.waiting) {
+      const progress = (share: number): void => this.#say({ percent: Math.min(99, Math.floor(50 + 50 * share)) });
+      const file = spooled(this.order.directory, span);
+      await this.shelf.store(nameOf(span), file, signal, isFull(span) ? progress : undefined);
+      Object.assign(known, { stored: span.to, highest: span.to, last: span });
+      if (isFull(span)) this.#means.renewed(this.#store.service);
+    }
+    const isAll = known.stored === cut.position;
+    const untilMs = isAll ? cut.untilMs : this.sending.untilMs;
+    this.#say({ position: known.stored || null, untilMs, percent: null, problem: null });
+    return isAll && cut.isEarlier !== true ? cut.position : null;
+  }
+
+  async #look(): Promise<{ stored: number; highest: number; last: null }> {
+    const { base } = await this.#means.guard.ask('hold', this.order);
+    const pieces = await this.shelf.list();
+    const listed = endOf(newestChain(pieces));
+    if (listed < (this.sending.position ?? 0)) this.#say({ position: listed || null, untilMs: null });
+    const stored = listed === 0 && base !== null ? await this.#seed(base) : listed;
+    return { stored, highest: pieces.reduce((highest, { to }) => Math.max(highest, to), stored), last: null };
+  }
+
+  /** Begins the path with the source, inside the bucket. Answers the position reached: 0 if the source has gone. */
+  async #seed(base: StorePosition): Promise<number> {
+    const { bucket } = this.#means;
+    await this.#arrival();
+    const source = new PieceShelf(bucket, this.#store, base.stamp);
+    const [full, ...changes] = chainTo(await source.list(), 0, base.position) ?? [];
+    if (full === undefined) return 0;
+    // The full piece goes last. Before it nothing is restorable here, so never less than the source is (R5).
+    const batches = Object.values(Object.groupBy(changes, (_, at) => Math.floor(at / COPIES_AT_ONCE)));
+    for (const batch of [...batches, [full]]) {
+      this.#ending.signal.throwIfAborted();
+      const copies = (batch ?? []).map((piece) => bucket.copy(piece, this.shelf.prefix + nameOf(piece, piece.timeMs)));
+      for (const copied of await Promise.all(copies)) must(copied);
+    }
+    return base.position;
+  }
+
+  /** Seeding grows with the data, and would slow the start for which clients wait. */
+  async #arrival(): Promise<void> {
+    const { clock, timers, isArriving } = this.#means;
+    const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);
+    const untilMs = clock.monotonicMs() + ARRIVAL.withinMs;
+    while (isArriving?.(this.#store.service) === true && !signal.aborted && clock.monotonicMs() < untilMs) {
+      await pause(timers, ARRIVAL.everyMs, signal);
+    }
+  }
+
+  #say(change: Partial<StoreSending>): void {
+    const before = this.sending;
+    const now = { ...before, ...change };
+    this.sending = now;
+    const matters = (before.position === null) !== (now.position === null) || before.problem !== now.problem;
+    if (matters && !this.#ending.signal.aborted) this.#means.changed(this.#store.service);
+  }
+}

@@ -1,0 +1,113 @@
+import { posix } from 'node:path';
+import type { Clock, Timers } from '@idunn/kernel';
+import {
+  type BlobBucket,
+  blobsToDelete,
+  type Claim,
+  KEYS,
+  type Listed,
+  listsToDelete,
+  type Naming,
+  type Retention,
+  stampsToDelete,
+} from '@idunn/region';
+import { messageOf } from '../../system/errors.ts';
+import { filesOf, found, readList, stored } from './lists.ts';
+import { Loop } from './loop.ts';
+
+const FIRST_AFTER_MS = 600_000;
+const EVERY_MS = 6 * 3_600_000;
+/** No test of the store takes this long, so an older object of one was left by a death. */
+const RACE_TEST_MS = 3_600_000;
+
+export interface CleanUpOptions {
+  readonly bucket: BlobBucket;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly keepMs: number;
+  /** The claims that name this machine. They may be out of date. */
+  readonly claims: () => readonly Claim[];
+  /** Told why a clean-up ended early. The next one begins anew. */
+  readonly onFault: (because: string) => void;
+}
+
+/** Deletes, every few hours, what the services of this machine no longer need in the bucket. Answers how to end it. */
+export function startCleanUp(options: CleanUpOptions): () => Promise<void> {
+  const { bucket, keepMs, claims, onFault } = options;
+  const loop = new Loop(options, async (signal) => {
+    const failed = (error: unknown): void => (signal.aborted ? undefined : onFault(messageOf(error)));
+    try {
+      // Beats are written every few seconds, so the newest one tells the store's time.
+      const nowMs = Math.max(0, ...(await listed(bucket, KEYS.beats)).map(({ modifiedMs }) => modifiedMs));
+      for (const claim of claims()) await cleanUp(bucket, claim, { nowMs, keepMs }, signal).catch(failed);
+      const left = (await listed(bucket, KEYS.raceTests)).filter(({ modifiedMs }) => nowMs - modifiedMs > RACE_TEST_MS);
+      await remove(
+        bucket,
+        left.map(({ key }) => key),
+        signal,
+      );
+    } catch (error) {
+      failed(error);
+    }
+    return EVERY_MS;
+  });
+  loop.within(FIRST_AFTER_MS);
+  return () => loop.end();
+}
+
+/** Lists go before the blobs that they name, so every list that a death leaves is whole. */
+export async function cleanUp(
+  bucket: BlobBucket,
+  claim: Claim,
+  retention: Retention,
+  signal: AbortSignal,
+): Promise<void> {
+  signal.throwIfAborted();
+  const data = await listed(bucket, KEYS.stamps(claim.service));
+  const stamps = stampsToDelete(claim, data, retention).map((stamp) => KEYS.data(claim.service, stamp));
+  const lists = data.filter(({ key }) => key.slice(KEYS.stamps(claim.service).length).split('/')[1] === 'files');
+  const series = [...Map.groupBy(lists, ({ key }) => posix.dirname(key)).values()];
+  const old = new Set([
+    ...data.map(({ key }) => key).filter((key) => stamps.some((stamp) => key.startsWith(stamp))),
+    ...series.flatMap((one) => listsToDelete(one, retention)),
+  ]);
+  await remove(bucket, [...old], signal);
+
+  const blobs = await listed(bucket, KEYS.blobs(claim.service));
+  const kept = series.map((one) => one.filter(({ key }) => !old.has(key)));
+  const naming = await readNaming(bucket, claim, kept, signal);
+  await remove(bucket, blobsToDelete(claim, blobs, naming, retention.nowMs), signal);
+}
+
+/** Throws unless every list could be read: one that could not may name any blob. */
+async function readNaming(
+  bucket: BlobBucket,
+  { service, stamp }: Claim,
+  series: readonly (readonly Listed[])[],
+  signal: AbortSignal,
+): Promise<Naming> {
+  const [blobs, positions] = [new Set<string>(), new Map<string, number>()];
+  for (const lists of series) {
+    for (const [index, { key }] of lists.toReversed().entries()) {
+      const list = await readList(bucket, key, signal);
+      // The home deletes old lists meanwhile. What a later list takes over, the newest of these names.
+      if (list === null && index === 0) throw new Error(`${key} went while the lists were read`);
+      for (const { blob } of filesOf(list?.entries ?? [])) blobs.add(blob);
+      if (index > 0 || !key.startsWith(KEYS.data(service, stamp))) continue;
+      positions.set(posix.basename(posix.dirname(key)), Number(posix.basename(key)));
+    }
+  }
+  return { blobs, positions };
+}
+
+const listed = async (bucket: BlobBucket, prefix: string): Promise<readonly Listed[]> =>
+  found(await bucket.list(prefix)) ?? [];
+
+/** In batches, so that a daemon's end waits for one at most. */
+async function remove(bucket: BlobBucket, keys: readonly string[], signal: AbortSignal): Promise<void> {
+  const batch = 100;
+  for (let from = 0; from < keys.length; from += batch) {
+    signal.throwIfAborted();
+    stored(await bucket.remove(keys.slice(from, from + batch)));
+  }
+}

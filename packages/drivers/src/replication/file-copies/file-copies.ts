@@ -1,0 +1,203 @@
+import { once } from 'node:events';
+import {
+  absent,
+  type Clock,
+  type Code,
+  type Evidence,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  type Timers,
+  unknown,
+} from '@idunn/kernel';
+import type { BlobBucket } from '@idunn/region';
+import { messageOf } from '../../system/errors.ts';
+import { pinDirectory } from '../../system/no-follow.ts';
+import type { StoreCopier, StorePlace } from '../copies/store-copier.ts';
+import { compare } from './compare.ts';
+import { Digests } from './digests.ts';
+import { FileFollower } from './follower.ts';
+import { filesOf, Lists } from './lists.ts';
+import { dropMirror, mirror, treeIn } from './mirror.ts';
+import { FileSender } from './sender.ts';
+import { readSent } from './sent.ts';
+import { Uploader } from './uploader.ts';
+
+export interface FileCopiesPorts {
+  readonly bucket: BlobBucket;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** What is at work on one store. */
+interface Work {
+  readonly digests: Digests;
+  /** Outlives a release that was refused, so that what it uploaded counts for the next. */
+  uploader: Uploader | null;
+  sender: FileSender | null;
+  follower: FileFollower | null;
+  /** A release's round, which may still be ending after its refusal. */
+  finishing: Promise<unknown>;
+}
+
+/** Copies stores of files: blobs that never change, and numbered lists that name them. */
+export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
+  const { bucket, timers } = ports;
+  const works = new Map<string, Work>();
+  const listeners: ((service: string) => void)[] = [];
+  const closing = new AbortController();
+
+  function workOn(store: StorePlace): Work {
+    const work = works.get(store.work) ?? {
+      digests: new Digests(store.work),
+      uploader: null,
+      sender: null,
+      follower: null,
+      finishing: Promise.resolve(),
+    };
+    works.set(store.work, work);
+    return work;
+  }
+
+  const portsOf = (store: StorePlace) => ({
+    ...ports,
+    digests: workOn(store).digests,
+    tell: (): void => {
+      for (const listener of listeners) listener(store.service);
+    },
+  });
+
+  function uploaderOf(store: StorePlace, stamp: number): Uploader {
+    const work = workOn(store);
+    if (work.uploader?.stamp !== stamp) work.uploader = new Uploader(ports, store, stamp, work.digests);
+    return work.uploader;
+  }
+
+  /** Ends sender and follower. A round that is at work may go on until `signal`. */
+  async function end(work: Work, signal?: AbortSignal): Promise<void> {
+    const { sender, follower, finishing } = work;
+    [work.sender, work.follower] = [null, null];
+    await Promise.all([sender?.end(signal), follower?.end(), finishing]);
+  }
+
+  async function storeAll(store: StorePlace, stamp: number, signal: AbortSignal): Promise<number> {
+    await end(workOn(store), signal);
+    const uploader = uploaderOf(store, stamp);
+    await uploader.resume(store, null, signal);
+    // A program that is still exiting may write once more.
+    for (let tried = 1; ; tried++) {
+      const { position, flaw, torn } = await uploader.round(store, { signal });
+      if (flaw !== null) throw new Error(flaw);
+      if (torn === null) return position;
+      if (tried === 3) throw new Error(`something still writes ${torn}`);
+    }
+  }
+
+  return {
+    async send(store, stamp, source) {
+      const work = workOn(store);
+      if (work.sender !== null && work.uploader?.stamp === stamp) work.sender.update(store);
+      else {
+        await end(work);
+        work.sender = new FileSender(portsOf(store), store, uploaderOf(store, stamp), source);
+      }
+      return ok('sending');
+    },
+
+    sending: (store) => works.get(store.work)?.sender?.sending() ?? null,
+
+    hasten: (store) => works.get(store.work)?.sender?.hasten(),
+
+    async finish(store, stamp, withinMs) {
+      const late = new AbortController();
+      const withdraw = timers.after(withinMs, () => late.abort());
+      const signal = AbortSignal.any([late.signal, closing.signal]);
+      const tooLate = once(signal, 'abort').then(() => Promise.reject(new Error(`it took more than ${withinMs} ms`)));
+      const storing = storeAll(store, stamp, signal);
+      workOn(store).finishing = storing.catch(() => {});
+      return outcomeOf('files-not-stored', store, Promise.race([tooLate, storing])).finally(() => {
+        withdraw();
+        late.abort();
+      });
+    },
+
+    async halt(store) {
+      await end(workOn(store));
+      works.delete(store.work);
+      return outcomeOf(
+        'files-not-fetched',
+        store,
+        dropMirror(store.work).then(() => 'halted' as const),
+      );
+    },
+
+    newest: (store, stamp) =>
+      evidenceOf(async () => {
+        const lists = new Lists(bucket, store, stamp);
+        const position = await lists.newest();
+        return position === null ? null : { position, untilMs: (await lists.read(position)).untilMs };
+      }),
+
+    reaches: (store, at) =>
+      evidenceOf(async () => {
+        const sent = await readSent(store);
+        using directory = pinDirectory(store.root, store.path);
+        if (sent?.stamp !== at.stamp || sent.position < at.position) return false;
+        return directory !== null || (await new Lists(bucket, store, at.stamp).read(at.position)).entries.length <= 1;
+      }),
+
+    async follow(store, stamp, pace) {
+      const work = workOn(store);
+      if (work.follower?.stamp === stamp) work.follower.setPace(pace);
+      else {
+        await end(work);
+        [work.uploader, work.follower] = [null, new FileFollower(portsOf(store), store, stamp, pace)];
+      }
+      return ok('following');
+    },
+
+    following: (store) => works.get(store.work)?.follower?.following() ?? null,
+
+    fetch(store, { stamp, position }) {
+      const work = workOn(store);
+      const fetching = async () => {
+        const { follower, digests } = work;
+        const [{ entries }] = await Promise.all([new Lists(bucket, store, stamp).read(position), end(work)]);
+        if (follower?.stamp !== stamp || follower.position !== position) {
+          await mirror({ bucket, digests, signal: closing.signal }, store.work, entries);
+        }
+        return { path: treeIn(store.work), bytes: filesOf(entries).reduce((sum, { size }) => sum + size, 0) };
+      };
+      return outcomeOf('files-not-fetched', store, fetching());
+    },
+
+    differs: (store, { stamp, position }, path) =>
+      evidenceOf(async () =>
+        compare(bucket, store, path, (await new Lists(bucket, store, stamp).read(position)).entries),
+      ),
+
+    subscribe: (listener) => void listeners.push(listener),
+
+    async close() {
+      closing.abort();
+      await Promise.all([...works.values()].map((work) => end(work).then(() => work.digests.save())));
+    },
+  };
+}
+
+const WORDS = { 'files-not-stored': 'stored', 'files-not-fetched': 'fetched' } as const satisfies Partial<
+  Record<Code, string>
+>;
+
+const outcomeOf = <T>(code: keyof typeof WORDS, { service, id }: StorePlace, done: Promise<T>): Promise<Outcome<T>> =>
+  done.then(ok, (error) =>
+    refused(refusal(code, `The files of the store ${id} of ${service} were not ${WORDS[code]}: ${messageOf(error)}.`)),
+  );
+
+const evidenceOf = <T>(read: () => Promise<T | null>): Promise<Evidence<T>> =>
+  read().then(
+    (value) => (value === null ? absent : seen(value)),
+    (error) => unknown(messageOf(error)),
+  );

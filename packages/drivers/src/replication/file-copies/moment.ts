@@ -1,0 +1,76 @@
+import { dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type BlobBucket, KEYS } from '@idunn/region';
+import { newReport } from '../../state/copy/findings.ts';
+import { serverOf } from '../../state/copy/servers.ts';
+import { messageOf } from '../../system/errors.ts';
+import { Digests } from './digests.ts';
+import { type FileList, filesOf, found, Lists } from './lists.ts';
+import { mirror, treeIn } from './mirror.ts';
+import { shown } from './scan.ts';
+
+export interface FilesMoment {
+  readonly service: string;
+  /** Of a store of kind `files`. */
+  readonly id: string;
+  /** Where the store lies in its state, for the texts of flaws. */
+  readonly path: string;
+  readonly atMs: number;
+  /** An empty private directory. */
+  readonly work: string;
+}
+
+export interface FetchedFiles {
+  readonly path: string;
+  readonly storedMs: number;
+  /** As those of a backup. */
+  readonly flaws: readonly string[];
+  /** It holds the files of a database server, copied while that ran. */
+  readonly hasServer: boolean;
+}
+
+/** Makes a store of files as its last list before a moment has it, from the latest stamp that reaches back so far. */
+export async function fetchFilesAt(
+  bucket: BlobBucket,
+  moment: FilesMoment,
+  signal: AbortSignal,
+): Promise<Outcome<FetchedFiles>> {
+  const { service, id, atMs, work } = moment;
+  try {
+    const stamps = (found(await bucket.folders(KEYS.stamps(service))) ?? []).map((name) => Number.parseInt(name, 10));
+    for (const stamp of stamps.filter(Number.isInteger).toSorted((a, b) => b - a)) {
+      const list = await lastBefore(new Lists(bucket, moment, stamp), atMs, signal);
+      if (list === null) continue;
+      await mirror({ bucket, digests: new Digests(work), signal }, work, list.entries);
+      return ok({ path: treeIn(work), storedMs: list.untilMs, ...flawsOf(list, moment) });
+    }
+    const reason = `The bucket has no copy of ${id} of ${service} from ${new Date(atMs).toISOString()} or before.`;
+    return refused(refusal('copy-missing', reason));
+  } catch (error) {
+    const reason = `The files of the store ${id} of ${service} were not fetched: ${messageOf(error)}.`;
+    return refused(refusal('files-not-fetched', reason));
+  }
+}
+
+function flawsOf({ entries }: FileList, store: FilesMoment): Pick<FetchedFiles, 'flaws' | 'hasServer'> {
+  const { losses, servers } = newReport();
+  for (const file of filesOf(entries)) {
+    const path = shown(file.path);
+    const server = serverOf(join(treeIn(store.work), path), file.size);
+    if (server !== null) servers.add(join(store.path, dirname(path)), server);
+    if (file.torn === true) losses.add(join(store.path, path), 'changing');
+  }
+  return { flaws: [...servers.texts, ...losses.texts], hasServer: servers.texts.length > 0 };
+}
+
+/** By bisection: a store that is copied continuously has a list for every second. */
+async function lastBefore(lists: Lists, atMs: number, signal: AbortSignal): Promise<FileList | null> {
+  let last: FileList | null = null;
+  for (let among = await lists.all(); among.length > 0; ) {
+    const middle = Math.floor(among.length / 2);
+    const list = await lists.read(among[middle]?.position ?? 0, signal);
+    if (list.untilMs <= atMs) last = list;
+    among = list.untilMs <= atMs ? among.slice(middle + 1) : among.slice(0, middle);
+  }
+  return last;
+}

@@ -1,0 +1,135 @@
+import type { Timers } from '@idunn/kernel';
+import { messageOf } from '../../system/errors.ts';
+import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
+import type { Digests } from './digests.ts';
+import { Loop } from './loop.ts';
+import { leftOutOf } from './scan.ts';
+import type { Uploader, UploadPorts } from './uploader.ts';
+import { Watches } from './watches.ts';
+
+/** `continuous` writes a full list for each change, so it takes only this many files. */
+export const CONTINUOUS_FILES_LIMIT = 20_000;
+/** Writes that follow the first within this time go into the same list. */
+const GATHER_MS = 250;
+const UNWATCHED_EVERY_MS = 1_000;
+const WATCHED_EVERY_MS = 600_000;
+const OVER_LIMIT_EVERY_MS = 60_000;
+const FIRST_RETRY_MS = 1_000;
+const LONGEST_RETRY_MS = 30_000;
+const SAVE_EVERY_MS = 60_000;
+
+export interface SenderPorts extends UploadPorts {
+  readonly timers: Timers;
+  readonly digests: Digests;
+  readonly tell: () => void;
+}
+
+/** Decides when a store is uploaded. */
+export class FileSender {
+  readonly #ports: SenderPorts;
+  readonly #uploader: Uploader;
+  readonly #source: StorePosition | null;
+  readonly #loop: Loop;
+  #store: StorePlace;
+  #watches: Watches | null = null;
+  /** Something was written since the last round began. */
+  #isChanged = false;
+  #wasQuietMs = 0;
+  /** When the next round begins at the latest; `null` during one. */
+  #dueMs: number | null = null;
+  #problem: string | null = null;
+  #failures = 0;
+  #savedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: SenderPorts, store: StorePlace, uploader: Uploader, source: StorePosition | null) {
+    this.#ports = ports;
+    this.#store = store;
+    this.#uploader = uploader;
+    this.#source = source;
+    this.#loop = new Loop(ports, (signal) => this.#step(signal));
+    this.#loop.within(0);
+  }
+
+  /** A deployment may have changed the interval or the stores. */
+  update(store: StorePlace): void {
+    if (JSON.stringify(store) !== JSON.stringify(this.#store)) this.#loop.within(0);
+    this.#store = store;
+  }
+
+  /** Stores the changes soon, so that a release has few left. */
+  hasten(): void {
+    if (this.#problem === null && this.#watches?.isWhole !== true) this.#loop.within(UNWATCHED_EVERY_MS);
+  }
+
+  sending(): StoreSending {
+    const { stamp, position, untilMs, percent } = this.#uploader;
+    const isPlanned = this.#problem === null && untilMs !== null;
+    return {
+      stamp,
+      position,
+      untilMs: untilMs === null ? null : Math.max(untilMs, this.#quietUntilMs()),
+      // A round that is at work is not late: each of its requests has a deadline.
+      ...(isPlanned ? { dueMs: this.#dueMs ?? this.#ports.clock.wallMs() } : {}),
+      percent: position === null ? percent : null,
+      problem: this.#problem,
+    };
+  }
+
+  /** The watches have seen no write between the last list and then. */
+  #quietUntilMs(): number {
+    const isQuiet = this.#watches?.isWhole === true && !this.#isChanged && this.#problem === null;
+    return isQuiet ? this.#ports.clock.wallMs() : this.#wasQuietMs;
+  }
+
+  async end(signal?: AbortSignal): Promise<void> {
+    await this.#loop.end(signal);
+    this.#watches?.close();
+  }
+
+  async #step(signal: AbortSignal): Promise<number> {
+    const { clock, digests, tell } = this.#ports;
+    const store = this.#store;
+    const said = (): string => `${this.#uploader.position} ${this.#problem}`;
+    const [before, beganMs] = [said(), clock.monotonicMs()];
+    const [old, watches] = [this.#watches, store.filesEvery === 'continuous' ? this.#watch(store) : null];
+    this.#wasQuietMs = this.#quietUntilMs();
+    [this.#watches, this.#isChanged, this.#dueMs] = [null, false, null];
+    let everyMs: number;
+    try {
+      await this.#uploader.resume(store, this.#source, signal);
+      if (said() !== before) tell();
+      const onDirectory = watches?.add.bind(watches);
+      const round = await this.#uploader.round(store, { signal, ...(onDirectory && { onDirectory }) });
+      [this.#problem, this.#failures] = [round.flaw, 0];
+      everyMs = store.filesEvery === 'continuous' ? WATCHED_EVERY_MS : store.filesEvery;
+      if (watches !== null && round.files > CONTINUOUS_FILES_LIMIT) {
+        this.#problem = `over ${CONTINUOUS_FILES_LIMIT} files are too many for "continuous": give [region] an interval`;
+        everyMs = OVER_LIMIT_EVERY_MS;
+        watches.close();
+      } else if (watches?.isWhole === false) everyMs = UNWATCHED_EVERY_MS;
+      everyMs = Math.max(GATHER_MS, everyMs - (clock.monotonicMs() - beganMs));
+    } catch (error) {
+      this.#problem = messageOf(error);
+      everyMs = Math.min(FIRST_RETRY_MS * 2 ** this.#failures++, LONGEST_RETRY_MS);
+      watches?.close();
+    }
+    [this.#watches, this.#dueMs] = [watches, clock.wallMs() + everyMs];
+    old?.close();
+    if (signal.aborted) return everyMs;
+    if (said() !== before) tell();
+    if (beganMs - this.#savedMs >= SAVE_EVERY_MS) {
+      this.#savedMs = beganMs;
+      await digests.save();
+    }
+    return everyMs;
+  }
+
+  #watch(store: StorePlace): Watches {
+    const leftOut = leftOutOf(store.inner);
+    return new Watches((path) => {
+      if (leftOut.has(path)) return;
+      [this.#wasQuietMs, this.#isChanged] = [this.#quietUntilMs(), true];
+      this.#loop.within(GATHER_MS);
+    });
+  }
+}

@@ -1,0 +1,195 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Clock, syncToDisk } from '@idunn/kernel';
+import type { SyncPinned } from '@idunn/kernel/ownership';
+import { type BlobBucket, KEYS, listsToDelete } from '@idunn/region';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import { pinDirectory } from '../../system/no-follow.ts';
+import { sideBySide } from '../../system/side-by-side.ts';
+import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
+import { StoredContents } from './contents.ts';
+import type { Digests } from './digests.ts';
+import { type FileList, filesOf, type ListEntry, Lists } from './lists.ts';
+import { about, type Found, pinBelow, type ScanOptions, scan, shown } from './scan.ts';
+import { readSent, writeSent } from './sent.ts';
+
+/** Larger files are uploaded one at a time, because their parts are held in memory. */
+const SMALL_BYTES = 2 ** 20;
+const SMALL_AT_ONCE = 16;
+/** A file that went before it was read may have been renamed, so the tree is looked at again. */
+const PASSES = 3;
+const THIN_EVERY = 16;
+
+export interface UploadPorts {
+  readonly bucket: BlobBucket;
+  readonly clock: Clock;
+}
+
+export interface Round {
+  readonly position: number;
+  readonly files: number;
+  /** A file that changed while it was read. */
+  readonly torn: string | null;
+  /** Why a file is not stored. */
+  readonly flaw: string | null;
+}
+
+type RoundOptions = Pick<ScanOptions, 'onDirectory'> & { readonly signal: AbortSignal };
+
+/** Writes the lists of one store under one stamp. One round runs at a time. */
+export class Uploader {
+  readonly stamp: number;
+  /** The newest list that the bucket is known to have. */
+  position: number | null = null;
+  untilMs: number | null = null;
+  /** Of the bytes that the present round reads. */
+  percent: number | null = null;
+  readonly #ports: UploadPorts;
+  readonly #digests: Digests;
+  readonly #lists: Lists;
+  readonly #contents: StoredContents;
+  /** The last list that was begun; `null` until the bucket was asked. */
+  #last: { readonly position: number; readonly entries: readonly ListEntry[] } | null = null;
+  /** The users whose directories the store has. */
+  readonly #owners = new Set<number>();
+
+  constructor(ports: UploadPorts, store: StorePlace, stamp: number, digests: Digests) {
+    this.stamp = stamp;
+    this.#ports = ports;
+    this.#digests = digests;
+    this.#lists = new Lists(ports.bucket, store, stamp);
+    this.#contents = new StoredContents(ports.bucket, ports.clock, digests);
+  }
+
+  /** Goes on after the bucket's newest list. Without one, the source's becomes the first: its blobs are all there. */
+  async resume(store: StorePlace, source: StorePosition | null, signal: AbortSignal): Promise<void> {
+    if (this.position !== null || (this.#last !== null && source === null)) return;
+    const [newest, sent] = await Promise.all([this.#lists.newest(), readSent(store), this.#digests.load()]);
+    const position = Math.max(newest ?? 0, sent?.stamp === this.stamp ? sent.position : 0);
+    if (newest !== null) {
+      const { entries, untilMs } = await this.#lists.read(newest, signal);
+      [this.#last, this.position, this.untilMs] = [{ position, entries }, newest, untilMs];
+      this.#contents.listed(entries);
+      return;
+    }
+    const first = source && (await new Lists(this.#ports.bucket, store, source.stamp).find(source.position, signal));
+    if (first === null) this.#last = { position, entries: [] };
+    else await this.#write(store, position + 1, first, signal);
+  }
+
+  /** Stores what has changed, and then a list, unless that would be the same again. Call `resume` first. */
+  async round(store: StorePlace, options: RoundOptions): Promise<Round> {
+    const last = this.#last;
+    if (last === null) throw new TypeError('a round before the bucket was asked');
+    const untilMs = this.#ports.clock.wallMs();
+    using top = pinDirectory(store.root, store.path);
+    await store.requireState?.();
+    // An empty list in its place would make the loss of a disk the newest copy.
+    if (top === null && last.entries.length > 1) throw new Error('its directory is gone');
+    const flaws = new Map<string, string>();
+    let entries: readonly (ListEntry | null)[] = [{ kind: 'directory', path: '.', mode: 0o700 }];
+    for (let pass = 1; pass <= PASSES; pass++) {
+      if (top === null || (pass > 1 && !entries.includes(null))) break;
+      const prefix = `${KEYS.blobs(store.service)}${this.stamp}/${store.id}/${last.position + 1}/`;
+      entries = await this.#storeTree(top, { ...options, inner: store.inner }, prefix, flaws);
+    }
+    await store.requireState?.();
+    const list = entries.filter((entry) => entry !== null);
+    const isSame = this.position === last.position && isDeepStrictEqual(list, last.entries);
+    const position = last.position + (isSame ? 0 : 1);
+    // Writes to a file that could not be read are in no list.
+    const wholeUntilMs = flaws.size === 0 ? untilMs : (this.untilMs ?? 0);
+    if (isSame) this.untilMs = wholeUntilMs;
+    else {
+      await this.#write(
+        store,
+        position,
+        { schema: 'idunn.files/v1', untilMs: wholeUntilMs, entries: list },
+        options.signal,
+      );
+    }
+    const files = filesOf(list);
+    const torn = files.find((file) => file.torn === true);
+    const flaw = [...flaws.values()][0] ?? null;
+    return { position, files: files.length, torn: torn === undefined ? null : shown(torn.path), flaw };
+  }
+
+  /** `null` stands for a file that went before it was read. One that may not be read stays as the last list has it. */
+  async #storeTree(
+    top: SyncPinned,
+    options: RoundOptions & ScanOptions,
+    prefix: string,
+    flaws: Map<string, string>,
+  ): Promise<readonly (ListEntry | null)[]> {
+    const onDirectory = (directory: SyncPinned, path: string): void => {
+      if (directory.status.uid !== 0) this.#owners.add(directory.status.uid);
+      options.onDirectory?.(directory, path);
+    };
+    const tree = await scan(top, { ...options, onDirectory });
+    this.#digests.keep(tree);
+    const entries = tree.map((one): ListEntry | null => {
+      const { kind, path, mode, target } = one;
+      if (kind === 'file') return this.#contents.known(one);
+      return kind === 'link' ? { kind, path, target } : { kind, path, mode };
+    });
+    const isNew = (one: Found, index: number): boolean =>
+      one.kind === 'directory' ? this.#digests.get(one.fingerprint) === undefined : entries[index] === null;
+    const changed = [...tree.entries()].filter(([index, one]) => isNew(one, index));
+    const allBytes = changed.reduce((sum, [, { size }]) => sum + size, 1);
+    let doneBytes = 0;
+    const store = async ([index, one]: [number, Found]): Promise<void> => {
+      options.signal.throwIfAborted();
+      using pinned = pinBelow(top, one.path);
+      try {
+        if (one.kind === 'file' && pinned?.status.isFile() === true) {
+          this.#refuseForeign(pinned, one.path);
+          entries[index] = await this.#contents.store(pinned, one.path, prefix, options.signal);
+        } else if (one.kind === 'directory' && pinned?.status.isDirectory() === true) {
+          await syncToDisk(pinned.path);
+          this.#digests.set(one.fingerprint, '');
+        }
+      } catch (error) {
+        if (one.kind !== 'file' || !isErrno(error, 'EACCES')) throw about(one.path, error);
+        flaws.set(one.path, messageOf(about(one.path, error)));
+        entries[index] = filesOf(this.#last?.entries ?? []).find(({ path }) => path === one.path) ?? null;
+      }
+      doneBytes += one.size;
+      this.percent = Math.floor((100 * doneBytes) / allBytes);
+    };
+    flaws.clear();
+    await sideBySide(
+      changed.filter(([, { size }]) => size <= SMALL_BYTES),
+      SMALL_AT_ONCE,
+      store,
+    );
+    await sideBySide(
+      changed.filter(([, { size }]) => size > SMALL_BYTES),
+      1,
+      store,
+    );
+    return entries;
+  }
+
+  /** A hard link could have root read, for the program, what the program may not. */
+  #refuseForeign({ status }: SyncPinned, path: string): void {
+    const isForeign = process.geteuid?.() === 0 && this.#owners.size > 0 && !this.#owners.has(status.uid);
+    if (!isForeign || status.nlink <= 1) return;
+    throw Object.assign(new Error(`${shown(path)} is a hard link to another user's file`), { code: 'EACCES' });
+  }
+
+  async #write(store: StorePlace, position: number, list: FileList, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    this.#last = { position, entries: list.entries };
+    this.#contents.listed(list.entries);
+    await writeSent(store, { stamp: this.stamp, position });
+    await this.#lists.write(position, list, signal);
+    [this.position, this.untilMs] = [position, list.untilMs];
+    if (position % THIN_EVERY === 0) void this.#thin(signal);
+  }
+
+  /** Keeps the listing short. The clean-up deletes what this misses, and the lists of old days. */
+  async #thin(signal: AbortSignal): Promise<void> {
+    const lists = await this.#lists.all().catch(() => []);
+    const retention = { nowMs: lists.at(-1)?.modifiedMs ?? 0, keepMs: Number.POSITIVE_INFINITY };
+    if (!signal.aborted) await this.#ports.bucket.remove(listsToDelete(lists, retention));
+  }
+}

@@ -1,0 +1,62 @@
+import { createPublicKey, verify } from 'node:crypto';
+import { decodeJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+import { messageOf } from '../../system/errors.ts';
+import { EC2_METADATA_URL, openMetadata } from '../s3/instance-role.ts';
+import { EC2_KEYS } from './ec2-keys.ts';
+import { machineIdentity } from './identity.ts';
+
+const instanceSchema = z.object({
+  accountId: z.string().regex(/^\d{12}$/),
+  region: z.string().regex(/^[a-z]{2}(?:-[a-z]+)+-\d+$/),
+  instanceId: z.string().regex(/^i-[0-9a-f]{8,32}$/),
+});
+export type Ec2Instance = z.infer<typeof instanceSchema>;
+
+export interface Ec2IdentityOptions {
+  /** EC2's metadata service, unless another is named. */
+  readonly metadataUrl?: string;
+  /** The keys that sign identity documents; AWS's, unless others are named. */
+  readonly keys?: typeof EC2_KEYS;
+}
+
+/** The instance that an identity names. */
+export function instanceOf(identity: string): Ec2Instance | null {
+  const [, accountId, region, instanceId] = /(?:^| )aws-ec2:(\S+):(\S+):(\S+)/.exec(identity) ?? [];
+  return instanceSchema.safeParse({ accountId, region, instanceId }).data ?? null;
+}
+
+/**
+ * The account, region and instance of this machine's identity document, which AWS must have signed. The hardware's ids
+ * follow, so that a member is known again when `aws-ec2` is set, or taken out, after it joined.
+ */
+export async function ec2Identity(options: Ec2IdentityOptions = {}): Promise<Outcome<string>> {
+  const { metadataUrl = EC2_METADATA_URL, keys = EC2_KEYS } = options;
+  const unusable = (because: string): Outcome<never> =>
+    refused(
+      refusal('identity-unreadable', `The EC2 identity document of this machine ${because}.`, {
+        remedy: 'Enable the instance metadata service, or use driver = "program" in [region.end].',
+      }),
+    );
+  let document: string;
+  let signature: string;
+  try {
+    const read = await openMetadata(metadataUrl);
+    document = await read('dynamic/instance-identity/document');
+    signature = await read('dynamic/instance-identity/signature');
+  } catch (error) {
+    return unusable(`cannot be read: ${messageOf(error)}`);
+  }
+  const json = decodeJson(document);
+  const instance = 'value' in json ? instanceSchema.safeParse(json.value).data : undefined;
+  if (instance === undefined) return unusable('names no instance');
+  const pinned = keys.find(({ regions }) => regions.split(' ').includes(instance.region));
+  if (pinned === undefined) return unusable(`is of ${instance.region}, whose key this version does not have`);
+  const key = createPublicKey({ key: Buffer.from(pinned.key, 'base64'), format: 'der', type: 'pkcs1' });
+  if (!verify('sha256', Buffer.from(document), key, Buffer.from(signature, 'base64'))) {
+    return unusable('is not signed by AWS');
+  }
+  const hardware = await machineIdentity();
+  const id = `aws-ec2:${instance.accountId}:${instance.region}:${instance.instanceId}`;
+  return ok(hardware.ok ? `${id} ${hardware.value}` : id);
+}

@@ -1,0 +1,58 @@
+import { spawn } from 'node:child_process';
+import { homedir } from 'node:os';
+import type { Timers } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
+import { onlyThese, withNothing } from '../../system/descriptors.ts';
+
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** The region lets another member ask 70 s after a call began, at the earliest. */
+export const COMMAND_LIMIT_MS = 60_000;
+/** In characters. */
+const OUTPUT_LIMIT = 65_536;
+const COMPLAINT_LIMIT = 300;
+
+export type CommandResult = { readonly printed: string } | { readonly failure: string };
+
+/** Runs the operator's program by argv. Only exit status 0 answers what it printed. */
+export async function runCommand([program = '', ...words]: readonly string[], timers: Timers): Promise<CommandResult> {
+  const untrusted = await new PathTrust().check(program);
+  if (untrusted !== null) return { failure: `${program} is not run, because ${untrusted.because}; ${untrusted.mend}` };
+  const child = withNothing((nothing) =>
+    spawn(program, words, {
+      cwd: '/',
+      env: { PATH, HOME: homedir() },
+      // In a group of its own, so that nothing it started turns a machine off after its time is up.
+      detached: true,
+      stdio: onlyThese(['ignore', 'pipe', 'pipe'], nothing),
+    }),
+  );
+  const { promise, resolve } = Promise.withResolvers<CommandResult>();
+  let [printed, complaint] = ['', ''];
+  const fail = (how: string): void => {
+    const said = complaint.trim().replaceAll(/\s+/g, ' ');
+    resolve({ failure: `${program} ${how}${said === '' ? '' : ` (${said})`}` });
+  };
+  const giveUp = (how: string): void => {
+    fail(how);
+    for (const stream of [child.stdout, child.stderr]) stream?.destroy();
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+    } catch {
+      // Nobody is left in its group.
+    }
+  };
+  const withdraw = timers.after(COMMAND_LIMIT_MS, () => giveUp(`did not end within ${COMMAND_LIMIT_MS / 1_000} s`));
+  child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+    printed += text;
+    if (printed.length > OUTPUT_LIMIT) giveUp(`printed more than ${OUTPUT_LIMIT} characters`);
+  });
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    complaint = (complaint + text).slice(-COMPLAINT_LIMIT);
+  });
+  child.on('error', ({ code }: NodeJS.ErrnoException) => fail(`cannot be started: ${code}`));
+  child.on('close', (code, signal) => {
+    if (code === 0) resolve({ printed });
+    else fail(code === null ? `was ended by ${signal}` : `ended with exit status ${code}`);
+  });
+  return promise.finally(withdraw);
+}

@@ -1,0 +1,175 @@
+import { dirname, join } from 'node:path';
+import type { CompanionPort, CompanionRequest, CompanionRun, Exit, WorkloadEvent } from '@idunn/authority';
+import { type Evidence, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import { z } from 'zod';
+import {
+  makeDirectory,
+  namesIn,
+  placePrivate,
+  readOwnIfThere,
+  removeEmpty,
+  unlinkIfThere,
+} from '../../system/files.ts';
+import { Turns } from '../../system/turns.ts';
+import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
+import { activationFiles } from './activation-directory.ts';
+
+/** The newest run of one companion. It is written after the spawn; the join itself keeps a name from running twice. */
+const runSchema = z.strictObject({
+  run: z.int().positive(),
+  pid: z.int(),
+  proven: z.boolean(),
+  /** How it ended, where a daemon saw that. */
+  how: z.exactOptional(z.string()),
+  asked: z.exactOptional(z.literal(true)),
+});
+type RunRecord = z.infer<typeof runSchema>;
+
+export interface CompanionSite {
+  readonly runtime: string;
+  readonly join: (request: JoinRequest) => Promise<Outcome<JoinedProcess>>;
+  readonly joined: (activation: string) => Promise<readonly JoinedProcess[]>;
+  readonly tell: (event: WorkloadEvent) => void;
+}
+
+/** Counts and proves the runs of companions. When one starts again is continuity's to decide. */
+export class Companions implements CompanionPort {
+  readonly #site: CompanionSite;
+  readonly #turns = new Turns();
+  /** By their `ended`, which every view of one process shares. */
+  readonly #followed = new WeakSet<JoinedProcess['ended']>();
+
+  constructor(site: CompanionSite) {
+    this.#site = site;
+  }
+
+  startCompanion({ run, sealed, ...request }: CompanionRequest): Promise<Outcome<CompanionRun>> {
+    const { target, name } = request;
+    const { activation } = request.activation;
+    return this.#turns.take(activation, async () => {
+      const file = this.#file(activation, name);
+      const before = readRun(file);
+      let process = (await this.#site.joined(activation)).find((one) => one.name === name);
+      if (process === undefined) {
+        if (before !== null && before.run >= run) return ok(endedRun(name, before));
+        const joined = await this.#site.join(request);
+        if (!joined.ok) return joined;
+        process = joined.value;
+      }
+      this.#follow(target, activation, process);
+      const record = recordOf(process, before);
+      if (record !== before) await writeRun(file, record);
+      // Also when it was proven: the first look may have come before a script's `exec`.
+      const observed = await process.observe();
+      if (observed.kind !== 'seen') return ok(livingRun(process, record));
+      const how = mismatch(observed.value, sealed);
+      if (how === null && record.proven) return ok(livingRun(process, record));
+      if (how !== null) await process.stop(0);
+      const judged = how === null ? { ...record, proven: true } : { ...record, how };
+      await writeRun(file, judged);
+      return ok(how === null ? livingRun(process, judged) : endedRun(name, judged));
+    });
+  }
+
+  async stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>> {
+    const running = await this.#turns.take(activation, async () => {
+      const found = (await this.#site.joined(activation)).filter(({ name }) => names.includes(name));
+      for (const process of found) {
+        const file = this.#file(activation, process.name);
+        await writeRun(file, { ...recordOf(process, readRun(file)), how: 'was stopped for a deployment', asked: true });
+      }
+      return found;
+    });
+    // Outside the turn, so that `status` answers during the grace.
+    const answers = await Promise.all(running.map((process) => process.cutOff(graceMs)));
+    const left = answers.find((answer) => answer.kind === 'unknown');
+    return left === undefined ? ok('stopped') : refused(refusal('evidence-unknown', left.because));
+  }
+
+  companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>> {
+    return this.#turns.take(activation, async () => {
+      const joined = await this.#site.joined(activation);
+      const runs = names.flatMap((name) => {
+        const record = readRun(this.#file(activation, name));
+        const process = joined.find((one) => one.name === name);
+        if (process === undefined) return record === null ? [] : [endedRun(name, record)];
+        this.#follow(target, activation, process);
+        return [livingRun(process, recordOf(process, record))];
+      });
+      return seen(runs);
+    });
+  }
+
+  /** The activation's tree is gone. */
+  forget(activation: string): Promise<void> {
+    return this.#turns.take(activation, async () => {
+      const directory = this.#directory(activation);
+      for (const name of await namesIn(directory)) await unlinkIfThere(join(directory, name));
+      await removeEmpty(directory);
+    });
+  }
+
+  #follow(target: string, activation: string, { name, pid, ended }: JoinedProcess): void {
+    if (this.#followed.has(ended)) return;
+    this.#followed.add(ended);
+    const file = this.#file(activation, name);
+    const note = async (exit: Exit | null): Promise<void> => {
+      const record = readRun(file);
+      if (exit !== null && record?.pid === pid) await writeRun(file, { how: inWords(exit), ...record });
+    };
+    void ended
+      .then((exit) => this.#turns.take(activation, () => note(exit)))
+      // On a full disk only the exit code is lost.
+      .catch(() => {})
+      .then(() => this.#site.tell({ kind: 'companion-ended', target, activation }));
+  }
+
+  #directory(activation: string): string {
+    return join(activationFiles(this.#site.runtime, activation).own, 'companions');
+  }
+
+  #file(activation: string, name: string): string {
+    return join(this.#directory(activation), `${name}.json`);
+  }
+}
+
+/** A process that no record names is the next run: a daemon died between its spawn and its record. */
+const recordOf = ({ pid }: JoinedProcess, last: RunRecord | null): RunRecord =>
+  last?.pid === pid ? last : { run: (last?.run ?? 0) + 1, pid, proven: false };
+
+function livingRun(process: JoinedProcess, { run, proven }: RunRecord): CompanionRun {
+  const { name, pid } = process;
+  return { name, run, state: proven ? 'running' : 'starting', pid, runningMs: process.runningMs() };
+}
+
+const endedRun = (name: string, { run, how = 'ended', asked }: RunRecord): CompanionRun => ({
+  name,
+  run,
+  state: 'ended',
+  how,
+  ...(asked === undefined ? {} : { asked }),
+});
+
+const inWords = ({ code, signal }: Exit): string =>
+  code === null ? `was ended by ${signal}` : `exited with code ${code}`;
+
+type Observed = Extract<Awaited<ReturnType<JoinedProcess['observe']>>, { kind: 'seen' }>['value'];
+
+/** I2. */
+function mismatch(observed: Observed, { executable, entry }: CompanionRequest['sealed']): string | null {
+  if (executable !== null && observed.executable !== executable) {
+    return 'was killed, because it ran a program that is not sealed (name what a script runs with exec in becomes)';
+  }
+  if ((observed.entry?.digest ?? null) !== entry) return 'was killed, because its file is not the one that was sealed';
+  return observed.argv === observed.launchedArgv ? null : 'was killed, because it ran with other arguments';
+}
+
+function readRun(file: string): RunRecord | null {
+  const text = readOwnIfThere(file);
+  return text === null ? null : runSchema.parse(JSON.parse(text));
+}
+
+async function writeRun(file: string, record: RunRecord): Promise<void> {
+  await makeDirectory(dirname(file));
+  await placePrivate(file, `${JSON.stringify(record)}\n`);
+}

@@ -1,0 +1,257 @@
+import { dirname } from 'node:path';
+import type {
+  CompanionPort,
+  DriverHandle,
+  LaunchRequest,
+  WorkloadCapabilities,
+  WorkloadEvent,
+  WorkloadPort,
+} from '@idunn/authority';
+import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Activation } from '@idunn/readiness';
+import { hasDynamicUser } from '@idunn/release';
+import { isDirectory, makeDirectory, readOwnIfThere } from '../../system/files.ts';
+import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
+import type { StartRequest, Supervisor } from '../supervisor/port.ts';
+import { activationFiles } from './activation-directory.ts';
+import { Companions } from './companions.ts';
+import { type LaunchSite, launchWords } from './launch-words.ts';
+import { type LogLimits, tailOf } from './log-file.ts';
+import { LogKeeper, scrubLogs } from './log-keeper.ts';
+import { joinedLogs, logPathIn } from './log-names.ts';
+import { forgetOldLogs } from './log-retention.ts';
+import { isAttended, Mint, readActivation } from './mint.ts';
+import type { WorkloadDriverOptions } from './options.ts';
+import type { Ports } from './ports.ts';
+import { Redactors } from './redactors.ts';
+import { removeActivation } from './retire.ts';
+import { refreshSecrets, secretsChanged, secretVariables } from './secrets.ts';
+
+/** The engine's workload port, and what the rest of the daemon asks about activations. */
+export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPort<Handle> {
+  readonly capabilities: WorkloadCapabilities;
+  /** The TCP ports that activations and rehearsals were promised. */
+  readonly ports: Ports;
+  /** Where an activation's program listens for the authority. */
+  socketPath(activation: string): string;
+  /** The activation as it was minted, from the authority's own signed record. */
+  activation(activation: string): Promise<Outcome<Activation>>;
+  /** Documents, keys and secrets for whoever speaks for an attended program; the program itself cannot reach them. */
+  activationDirectory(activation: string): string;
+  /** Whether the activation's launch document says that its program is attended. */
+  isAttended(activation: string): Promise<boolean>;
+  /** Rotated files end in `.1`, `.2`, … Show its text through `redact` only: it may hold secrets. */
+  logPath(target: string, activation: string, process?: string): string;
+  /** Starts a further process in a living activation's tree, with its user, environment, secrets and limits. */
+  join(request: JoinRequest): Promise<Outcome<JoinedProcess>>;
+  redact(activation: string, text: string): Promise<string>;
+  /** Tells every process that is watched from then on, once each time that it is. */
+  onWatch(listener: (handle: Handle) => void): void;
+  /** Ends watching; nothing that runs is touched. */
+  close(): void;
+}
+
+/** Makes a whole workload driver of a supervisor, by adding keys, signed documents, secrets, ports and logs. */
+export function createWorkloadDriver<Handle extends DriverHandle>(
+  options: WorkloadDriverOptions,
+  supervisor: Supervisor<Handle>,
+): WorkloadDriver<Handle> {
+  const mint = new Mint(options, supervisor);
+  const logs = new LogKeeper(options.timers, options.logLookMs);
+  const watchers: ((handle: Handle) => void)[] = [];
+  const starting = new Map<string, Promise<Outcome<Handle>>>();
+  const listeners: ((event: WorkloadEvent) => void)[] = [];
+  const companions = new Companions({
+    runtime: options.roots.runtime,
+    join: (request) => join(request),
+    joined: async (activation) => (await supervisor.joined?.(activation)) ?? [],
+    tell(event) {
+      if (!isClosed) for (const listener of listeners) listener(event);
+    },
+  });
+  const companionPort: CompanionPort = {
+    startCompanion: (request) => companions.startCompanion(request),
+    stopCompanions: (activation, names, graceMs) => companions.stopCompanions(activation, names, graceMs),
+    companions: (target, activation, names) => companions.companions(target, activation, names),
+  };
+  let isClosed = false;
+  const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
+  const redactors = new Redactors(options.roots.runtime, options.secretStore?.given);
+  const redactorOf = (activation: string) => redactors.of(activation);
+
+  const logPath = (target: string, activation: string, process?: string): string =>
+    logPathIn(options.roots.logs, target, activation, process);
+
+  /** Names the dynamic users in a request, so that from here on they are users like any other. */
+  async function withUsers<Asked extends Pick<LaunchRequest, 'launch' | 'state'>, T>(
+    target: string,
+    asked: Asked,
+    act: (asked: Asked) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
+    if (!hasDynamicUser(asked.launch)) return act(asked);
+    if (supervisor.reserveUsers === undefined) throw new TypeError('this supervisor has no dynamic users');
+    const reserved = await supervisor.reserveUsers(target, asked.launch);
+    if (!reserved.ok) return reserved;
+    const { users, group } = reserved.value;
+    // What waits at a gate never runs beside its predecessor, and may keep undeclared files.
+    const identity = asked.state?.lease === 'file' ? { users: [users[0]] as const, group } : reserved.value;
+    return act({ ...asked, launch: { ...asked.launch, identity } });
+  }
+
+  const join = (request: JoinRequest) => withUsers(request.target, request, joinAs);
+
+  async function joinAs({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
+    if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
+    const log = logPath(asked.target, asked.activation.activation, name);
+    const prepared = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
+    if (!prepared.ok) return prepared;
+    const own = prepared.value.command;
+    const words = argv === undefined ? own : { argv, entry: null, cwd: own.cwd };
+    const command = { ...words, environment: { ...own.environment, ...environment } };
+    const joined = await supervisor.startJoined({ ...prepared.value, name, command, ...(stdio && { stdio }) });
+    if (joined.ok && stdio === undefined) logs.keep(log, prepared.value.logLimits);
+    return joined;
+  }
+
+  async function start(request: LaunchRequest): Promise<Outcome<Handle>> {
+    const { activation } = request.activation;
+    const isStale = !mint.justMinted.delete(activation) && request.launch.secrets.length > 0;
+    if (isStale && supervisor.recall(activation) === null) await refreshSecrets(request, filesOf(activation), options);
+    const compiled = request.launch.compiled === undefined ? undefined : await options.compiled?.(request);
+    const prepared = await prepareStart(options, request, logPath(request.target, activation), compiled);
+    return prepared.ok ? supervisor.start(prepared.value) : prepared;
+  }
+
+  /** Throws when the activation's tree is seen to live: retiring it would lose the means to find it. */
+  async function retire(target: string, activation: string): Promise<void> {
+    const found = await supervisor.find(target, activation);
+    if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
+    const started = supervisor.recall(activation);
+    const log = logPath(target, activation);
+    await supervisor.collectLogs?.(activation, true);
+    const redactor = await redactors.known(activation);
+    for (const file of [log, ...(await joinedLogs(options.roots.logs, target, activation))]) {
+      logs.drop(file);
+      if (started !== null) logs.finish(file, started.logLimits);
+      // Also where no start is recalled: a log outlives the runtime directory.
+      await scrubLogs(file, redactor);
+    }
+    await redactors.forget(activation);
+    await companions.forget(activation);
+    await removeActivation(filesOf(activation), () => supervisor.forget(activation, found.kind));
+    mint.ports.forget(activation);
+    mint.justMinted.delete(activation);
+    if (started !== null) await forgetOldLogs(dirname(log), (other) => isDirectory(filesOf(other).own));
+  }
+
+  /** Processes that an earlier daemon joined to the activation still write. */
+  async function keepJoinedLogs({ target, activation }: Handle, limits: LogLimits): Promise<void> {
+    for (const { name } of (await supervisor.joined?.(activation)) ?? []) {
+      if (!isClosed) logs.keep(logPath(target, activation, name), limits);
+    }
+  }
+
+  async function redact(activation: string, text: string): Promise<string> {
+    const redactor = await redactorOf(activation);
+    return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+  }
+
+  function watch(handle: Handle): void {
+    supervisor.watch(handle);
+    redactors.adopt(handle.target, handle.activation);
+    try {
+      const started = supervisor.recall(handle.activation);
+      if (started !== null) {
+        logs.keep(logPath(handle.target, handle.activation), started.logLimits);
+        void keepJoinedLogs(handle, started.logLimits).catch(() => {});
+      }
+    } catch {
+      // `observe` reports a record that cannot be read.
+    }
+    for (const listener of watchers) listener(handle);
+  }
+
+  return {
+    capabilities: supervisor.capabilities,
+    ports: mint.ports,
+    mint: (request) => withUsers(request.expected.target, request, (named) => mint.mint(named)),
+    start(request) {
+      const { activation } = request.activation;
+      const started =
+        starting.get(activation) ??
+        withUsers(request.target, request, start).finally(() => starting.delete(activation));
+      starting.set(activation, started);
+      return started;
+    },
+    async stop(handle, graceMs) {
+      const answer = await supervisor.stop(handle, graceMs);
+      // Where one ends before the next starts, the next may have the same port.
+      if (answer.kind === 'gone') mint.ports.forget(handle.activation);
+      return answer;
+    },
+    async rehearse(request, signal) {
+      const rehearse = supervisor.rehearse?.bind(supervisor);
+      if (rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
+      return withUsers(request.target, request, (named) => rehearse(named, signal));
+    },
+    find: (target, activation) => supervisor.find(target, activation),
+    isParentGone: async (target, activation) => (await supervisor.isParentGone?.(target, activation)) ?? false,
+    running: (target) => supervisor.running(target),
+    launched: async () => (await supervisor.launched?.()) ?? absent,
+    observe: (handle, release) => supervisor.observe(handle, release),
+    disagreement: async (handle) => (await supervisor.disagreement?.(handle)) ?? absent,
+    lastExit: (activation) => supervisor.lastExit(activation),
+    subscribe(listener) {
+      listeners.push(listener);
+      supervisor.subscribe(listener);
+    },
+    // The engine refuses a plan with companions where these are missing.
+    ...(supervisor.startJoined === undefined ? {} : companionPort),
+    watch,
+    onWatch: (listener) => void watchers.push(listener),
+    retire,
+    join,
+    activation: (activation) => readActivation(options, activation),
+    isAttended: (activation) => isAttended(options, activation),
+    activationDirectory: (activation) => filesOf(activation).own,
+    socketPath: (activation) => filesOf(activation).socket,
+    secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
+    async strayDatabases(request, activation) {
+      const warnings = (await supervisor.strayDatabases?.(request, activation)) ?? [];
+      return Promise.all(warnings.map((warning) => redact(activation, warning)));
+    },
+    logPath,
+    async logTail(target, id, lines, process) {
+      await supervisor.collectLogs?.(id, false);
+      return tailOf(logPath(target, id, process), lines, await redactorOf(id));
+    },
+    redact,
+    close() {
+      isClosed = true;
+      supervisor.close();
+      logs.close();
+    },
+  };
+}
+
+/** Fills the slots and secret variables of a minted activation's command, and makes the directory of its log. */
+export async function prepareStart(
+  options: WorkloadDriverOptions,
+  request: LaunchRequest,
+  log: string,
+  compiled: LaunchSite['compiled'] = {},
+): Promise<Outcome<StartRequest>> {
+  const { activation } = request.activation;
+  const files = activationFiles(options.roots.runtime, activation);
+  if (readOwnIfThere(files.launch) === null) {
+    return refused(refusal('activation-not-minted', `Activation ${activation} has no launch document.`));
+  }
+  const artifactFile = (artifact: string, path: string) => options.artifactFile(request.release, artifact, path);
+  const command = launchWords({ ...request, activationDirectory: files.directory, artifactFile, compiled });
+  if (!command.ok) return command;
+  if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
+  const { logBytes, logFiles } = request.launch.limits;
+  const secrets = await secretVariables(request.launch.secrets, files.keptSecrets);
+  const words = { ...command.value, environment: { ...command.value.environment, ...secrets } };
+  return ok({ ...request, command: words, log, logLimits: { bytes: logBytes, files: logFiles } });
+}

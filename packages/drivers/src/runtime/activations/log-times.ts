@@ -1,0 +1,85 @@
+import { appendFileSync, readFileSync, renameSync, type Stats, statSync, writeFileSync } from 'node:fs';
+import { isErrno } from '../../system/errors.ts';
+import { DRAFT } from '../../system/files.ts';
+
+/**
+ * A program appends to its log by itself, so no line has a time of its own. What is known is kept beside the log: the
+ * bytes up to `end`, from the end of the span before, were written between two times of the wall clock.
+ */
+export interface LogSpan {
+  readonly end: number;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The kernel stamps files by a clock that lags by up to one tick. */
+const TICK_MS = 10;
+/** Beyond this size the older spans of a file are joined in pairs. */
+const TIMES_LIMIT_BYTES = 524_288;
+
+export const timesOf = (file: string): string => `${file}.times`;
+
+const textOf = (spans: readonly LogSpan[]): string =>
+  spans.map(({ end, fromMs, toMs }) => `${end} ${fromMs} ${toMs}\n`).join('');
+
+/** A line that a crash tore is left out, so the span after it covers its bytes. */
+export const spansIn = (text: string): readonly LogSpan[] =>
+  [...text.matchAll(/^(\d+) (\d+) (\d+)\n/gm)].map(([, end, fromMs, toMs]) => ({
+    end: Number(end),
+    fromMs: Number(fromMs),
+    toMs: Number(toMs),
+  }));
+
+export function notedSpans(file: string): readonly LogSpan[] {
+  try {
+    return spansIn(readFileSync(timesOf(file), 'latin1'));
+  } catch (error) {
+    if (isErrno(error, 'ENOENT')) return [];
+    throw error;
+  }
+}
+
+/** The span of what a file holds beyond `last`. `fromMs`: when the first of it was seen to be written. */
+export const spanAfter = (last: LogSpan, { size, mtimeMs }: Stats, fromMs = last.toMs): LogSpan => ({
+  end: size,
+  fromMs: Math.floor(Math.min(fromMs, mtimeMs)),
+  toMs: Math.ceil(mtimeMs) + TICK_MS,
+});
+
+/** Spans that cover the whole file. The first is empty, and its `fromMs` says when the log was begun. */
+export function spansOf(file: string, stats: Stats): readonly [LogSpan, ...LogSpan[]] {
+  const bornMs = Math.floor(stats.birthtimeMs);
+  const [first = { end: 0, fromMs: bornMs, toMs: bornMs }, ...noted] = notedSpans(file);
+  // Somebody has emptied the log: what was noted is about other bytes.
+  const rest = (noted.at(-1)?.end ?? 0) > stats.size ? [] : noted;
+  const last = rest.at(-1) ?? first;
+  return [first, ...rest, ...(last.end < stats.size ? [spanAfter(last, stats)] : [])];
+}
+
+export function writeSpans(file: string, spans: readonly LogSpan[]): void {
+  const draft = `${timesOf(file)}${DRAFT}`;
+  writeFileSync(draft, textOf(spans), { mode: 0o600 });
+  renameSync(draft, timesOf(file));
+}
+
+/** Notes when the new bytes of a log were written. `last`: what the call before answered, or `null`. */
+export function noteSpan(log: string, last: LogSpan | null, fromMs?: number): LogSpan {
+  const stats = statSync(log);
+  if (last === null || last.end > stats.size) {
+    const spans = spansOf(log, stats);
+    if (textOf(spans) !== textOf(notedSpans(log))) writeSpans(log, spans);
+    return spans.at(-1) ?? spans[0];
+  }
+  if (last.end === stats.size) return last;
+  const span = spanAfter(last, stats, fromMs);
+  appendFileSync(timesOf(log), textOf([span]), { mode: 0o600 });
+  if (statSync(timesOf(log)).size > TIMES_LIMIT_BYTES) writeSpans(log, thinned(notedSpans(log)));
+  return span;
+}
+
+export function thinned(spans: readonly LogSpan[]): readonly LogSpan[] {
+  return spans.flatMap((span, index) => {
+    if (index === 0 || index > 2 * Math.floor(spans.length / 4)) return [span];
+    return index % 2 === 1 ? [] : [{ ...span, fromMs: spans[index - 1]?.fromMs ?? span.fromMs }];
+  });
+}

@@ -1,0 +1,51 @@
+import type { GivenSecrets } from '../../system/secrets/given.ts';
+import { activationFiles } from './activation-directory.ts';
+import { type Redactor, redactorOf } from './log-file.ts';
+import { keptValues } from './secrets.ts';
+
+/** Shows nothing of a text whose secrets are not known any more. */
+const WITHHELD: Redactor = {
+  longest: 0,
+  redact: (text) => text.replaceAll(/[^\n]+/g, '[withheld: secret-key-unusable]'),
+};
+
+/** Knows what to hide in the output of each activation, also after a reboot has emptied the runtime directory (F30). */
+export class Redactors {
+  readonly #runtime: string;
+  readonly #given: GivenSecrets | undefined;
+  #adopting: Promise<unknown> = Promise.resolve();
+
+  constructor(runtime: string, given: GivenSecrets | undefined) {
+    this.#runtime = runtime;
+    this.#given = given;
+  }
+
+  /** `null`: the activation had secrets, and the key to them is lost. */
+  async known(activation: string): Promise<Redactor | null> {
+    const given = await this.#given?.of(activation);
+    const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
+    if (given?.ok === false && kept.length === 0) return null;
+    const remembered = given?.ok === true ? given.value : [];
+    return redactorOf([...kept, ...remembered.filter(({ bytes }) => !kept.some((one) => one.bytes.equals(bytes)))]);
+  }
+
+  async of(activation: string): Promise<Redactor> {
+    return (await this.known(activation)) ?? WITHHELD;
+  }
+
+  /** Remembers the values of a running activation that the records lack, as after an upgrade or a restore. */
+  adopt(target: string, activation: string): void {
+    const remember = async (): Promise<void> => {
+      const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
+      const given = kept.length === 0 ? undefined : await this.#given?.of(activation);
+      if (given?.ok === true && given.value.length === 0) await this.#given?.keep(target, activation, kept);
+    };
+    // The next daemon tries again; until a reboot the runtime directory has the values.
+    this.#adopting = this.#adopting.then(remember).catch(() => null);
+  }
+
+  async forget(activation: string): Promise<void> {
+    await this.#adopting;
+    await this.#given?.forget(activation);
+  }
+}

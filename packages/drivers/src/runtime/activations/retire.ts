@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { DRAFT, isDirectory, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
+import { takeBack } from '../../system/user/give.ts';
+import { type ActivationFiles, isSegment } from './activation-directory.ts';
+
+/**
+ * Removes the named files of an activation: keys and secrets first, what the supervisor keeps (`forget`) last. So a
+ * retirement that died half-way never looks like an activation that was not started yet. A program's own files stay.
+ */
+export async function removeActivation(files: ActivationFiles, forget: () => Promise<void>): Promise<void> {
+  const { program, attendant } = files.keys;
+  await takeBack(files.directory);
+  for (const file of [program.activation, program.signer, attendant.activation, attendant.signer]) {
+    await unlinkIfThere(file);
+  }
+  await takeBack(files.secrets);
+  for (const secrets of [files.secrets, files.keptSecrets]) await removeSecrets(secrets);
+  const { document, socket, endpoint, activation, launch } = files;
+  for (const file of [document, socket, endpoint, activation, launch]) await unlinkIfThere(file);
+  await forget();
+  for (const directory of [files.directory, files.own]) {
+    for (const name of await namesIn(directory)) {
+      if (name.endsWith(DRAFT)) await unlinkIfThere(join(directory, name));
+    }
+    await removeEmpty(directory);
+  }
+}
+
+/** A program may have put a link in the place of its directory. */
+async function removeSecrets(directory: string): Promise<void> {
+  if (!isDirectory(directory)) return unlinkIfThere(directory);
+  for (const name of await namesIn(directory)) {
+    if (isSegment(name)) await unlinkIfThere(join(directory, name));
+  }
+  await removeEmpty(directory);
+}

@@ -1,0 +1,80 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LaunchRequest } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { pin } from '@idunn/kernel/ownership';
+import type { LaunchContract, SecretGrant } from '@idunn/release';
+import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
+import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
+import type { SecretValue } from '../../system/secrets/records.ts';
+import { type ActivationFiles, isSegment } from './activation-directory.ts';
+
+/** The values in the authority's own directory of an activation; none where it is gone. */
+export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
+  const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));
+  return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(kept, name)) })));
+}
+
+/** The secret part of an activation's environment. It must never enter a document or a record. */
+export const secretVariables = async (
+  secrets: readonly SecretGrant[],
+  kept: string,
+): Promise<Record<string, string>> =>
+  secrets.some(({ variables }) => variables !== undefined) ? variablesOf(secrets, await keptValues(kept)) : {};
+
+/** Writes each value for the program, and again for the authority. */
+export async function placeSecrets(files: ActivationFiles, values: readonly SecretValue[]): Promise<void> {
+  if (!values.every(({ name }) => isSegment(name))) throw new TypeError('the name of a secret is not one path segment');
+  for (const directory of [files.secrets, files.keptSecrets]) {
+    await makeDirectory(directory);
+    await Promise.all(values.map(({ name, bytes }) => placePrivate(join(directory, name), bytes)));
+  }
+}
+
+/** Makes the values outlive the runtime directory, before the program can print them. */
+export const rememberSecrets = async (
+  { secretStore }: SecretSources,
+  target: string,
+  activation: string,
+  values: readonly SecretValue[],
+): Promise<Outcome<'kept'>> =>
+  secretStore === undefined || values.length === 0 ? ok('kept') : secretStore.given.keep(target, activation, values);
+
+/** Whether an activation was given other secrets than it would be given now; what cannot be read now is another. */
+export async function secretsChanged(launch: LaunchContract, kept: string, sources: SecretSources): Promise<boolean> {
+  const gathered = await gatherSecrets(launch.secrets, sources);
+  if (!gathered.ok) return true;
+  for (const { name, bytes } of gathered.value) {
+    const given = await readFile(join(kept, name)).catch(() => null);
+    if (given !== null && !given.equals(bytes)) return true;
+  }
+  return false;
+}
+
+/**
+ * Gives an activation that was minted ahead the values of now, before its start. A secret that cannot be read keeps the
+ * value that it has: a vault that is away keeps no service down (I9).
+ */
+export async function refreshSecrets(
+  { target, activation: { activation }, launch }: LaunchRequest,
+  files: ActivationFiles,
+  sources: SecretSources,
+): Promise<void> {
+  const kept = await keptValues(files.keptSecrets);
+  const reads = launch.secrets.map(async (secret): Promise<readonly SecretValue[]> => {
+    const { name } = secret;
+    const read = await readSecret(hurried(secret), sources);
+    const old = kept.find((one) => one.name === name);
+    return !read.ok || old === undefined || old.bytes.equals(read.value) ? [] : [{ name, bytes: read.value }];
+  });
+  const changed = (await Promise.all(reads)).flat();
+  if (changed.length === 0 || !(await rememberSecrets(sources, target, activation, changed)).ok) return;
+  // A process of the program's user may have put a link here for root to follow.
+  await using given = await pin(files.secrets);
+  if (given?.status.isDirectory() !== true) throw new Error(`${files.secrets} is not a directory`);
+  const owner = launch.identity === undefined ? undefined : given.status;
+  for (const { name, bytes } of changed) {
+    await placePrivate(join(given.path, name), bytes, owner);
+    await placePrivate(join(files.keptSecrets, name), bytes);
+  }
+}

@@ -1,0 +1,92 @@
+import { type IncomingMessage, request } from 'node:http';
+import { Readable } from 'node:stream';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf } from '../../system/errors.ts';
+
+/**
+ * Docker 20.10 and Podman 4 speak 1.41 at most, and Docker 29.0 to 29.2 speaks 1.44 at least. For Idunn's calls the two
+ * differ in one thing: from 1.44 on, the mounts below a read-only mount are read-only too.
+ */
+const API_MINOR = { older: 41, newer: 44 };
+const TOO_OLD = /client version (\S+) is too old/;
+const TOO_NEW = /client version \S+ is too new/;
+/** How long an engine may be silent in a call that has no signal of its own. */
+const SILENCE_MS = 60_000;
+
+export interface Call {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  /** A stream is sent as a tar archive, all else as JSON. */
+  readonly body?: object;
+  /** With it, the call may take any time. */
+  readonly signal?: AbortSignal;
+  /** Statuses beside 2xx that are answers and not refusals. */
+  readonly allow?: readonly number[];
+}
+
+/** Makes one call on a connection of its own, and gives the answer to `read`. */
+export async function call<T>(
+  socket: string,
+  asked: Call,
+  read: (answer: IncomingMessage) => Promise<T>,
+): Promise<Outcome<T>> {
+  try {
+    const answer = await send(socket, { ...asked, path: `/v${await versionFor(socket, asked)}${asked.path}` });
+    const { statusCode = 0 } = answer;
+    if (statusCode < 300 || asked.allow?.includes(statusCode) === true) return ok(await read(answer));
+    const said = await textOf(answer);
+    const message = /"message":("(?:[^"\\]|\\.)*")/.exec(said)?.[1];
+    const why = message === undefined ? `status ${statusCode}` : String(JSON.parse(message));
+    return refused(refusal('container-engine-refused', `The engine at ${socket} refused: ${why}`, versionRemedy(why)));
+  } catch (error) {
+    return refused(refusal('container-engine-unreachable', `The engine at ${socket}: ${messageOf(error)}.`));
+  }
+}
+
+/** Asked before every call: a package upgrade replaces the engine under a daemon, and a stream cannot be sent twice. */
+async function versionFor(socket: string, { signal }: Call): Promise<string> {
+  const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
+  const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);
+  return `1.${major > 1 || minor >= API_MINOR.newer ? API_MINOR.newer : API_MINOR.older}`;
+}
+
+function versionRemedy(why: string): { readonly remedy?: string } {
+  if (TOO_NEW.test(why)) return { remedy: 'Upgrade the engine: Idunn needs Docker 20.10 or Podman 4, or newer.' };
+  const version = TOO_OLD.exec(why)?.[1];
+  if (version === undefined) return {};
+  return { remedy: `Set "min-api-version": "${version}" in Docker’s daemon.json and restart it, or upgrade Idunn.` };
+}
+
+export const textOf = async (answer: IncomingMessage): Promise<string> =>
+  Buffer.concat(await answer.toArray()).toString();
+
+function send(socketPath: string, { method, path, query, body, signal }: Call): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const asking = request({
+      socketPath,
+      method,
+      path: `${path}?${new URLSearchParams(query).toString()}`,
+      headers: { 'content-type': body instanceof Readable ? 'application/x-tar' : 'application/json' },
+      agent: false,
+      ...(signal === undefined ? { timeout: SILENCE_MS } : { signal }),
+    });
+    asking.on('response', resolve).on('error', reject);
+    asking.on('timeout', () => asking.destroy(new Error(`no answer in ${SILENCE_MS} ms`)));
+    if (body instanceof Readable) body.on('error', (error) => asking.destroy(error)).pipe(asking);
+    else asking.end(body === undefined ? undefined : JSON.stringify(body));
+  });
+}
+
+/** Output comes in frames: a byte for the stream, three empty ones, the length in four, and the bytes. */
+export async function readFrames(answer: IncomingMessage, take: (bytes: Buffer) => void): Promise<void> {
+  let held = Buffer.alloc(0);
+  for await (const chunk of answer) {
+    held = Buffer.concat([held, chunk]);
+    while (held.length >= 8 && held.length >= 8 + held.readUInt32BE(4)) {
+      const end = 8 + held.readUInt32BE(4);
+      take(held.subarray(8, end));
+      held = held.subarray(end);
+    }
+  }
+}

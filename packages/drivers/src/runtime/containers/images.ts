@@ -1,0 +1,120 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type ContainerContract, type LaunchContract, writeDurably } from '@idunn/release';
+import { messageOf } from '../../system/errors.ts';
+import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
+import type { ContainerEngine } from './engine.ts';
+import type { ContainerImage } from './model.ts';
+
+/** How long a pull or a load may take where the caller sets no end. */
+const FETCH_MS = 3_600_000;
+
+/** Writable in every container. */
+export const SCRATCH = ['/tmp', '/var/tmp', '/run'] as const;
+
+export interface ImagesOptions {
+  readonly engine: ContainerEngine;
+  readonly fleet: string;
+  /** Holds a file for each release whose archive the engine was given. */
+  readonly directory: string;
+  readonly releaseDirectory: (release: Digest) => string;
+}
+
+export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
+  /** Of the image, or of its archive. */
+  readonly digest: Digest;
+}
+
+/** The images of releases, as the engine has them. */
+export class ReleaseImages {
+  readonly #options: ImagesOptions;
+  /** A release never changes, and its archive may be large. */
+  readonly #archives = new Map<Digest, ImageArchive>();
+
+  constructor(options: ImagesOptions) {
+    this.#options = options;
+  }
+
+  /** Pulls or loads it where the engine lacks it, and refuses one that could not run under the contract. */
+  async ensure(
+    release: Digest,
+    { program, manager, args }: LaunchContract,
+    signal: AbortSignal = AbortSignal.timeout(FETCH_MS),
+  ): Promise<Outcome<SealedImage>> {
+    if (program.kind !== 'image' || manager?.driver !== 'container') throw new TypeError('a plan without an image');
+    const { image } = program;
+    const had = await (typeof image === 'string'
+      ? this.#pull(image, signal)
+      : this.#load(release, image.artifact, signal));
+    if (!had.ok) return had;
+    const { Entrypoint, Cmd, Volumes } = had.value.Config;
+    if ([program.entrypoint, Entrypoint, args, Cmd].every((words) => !words?.length)) {
+      return refused(
+        refusal('image-unusable', 'The image names no program, and the recipe has no service.entrypoint.'),
+      );
+    }
+    const loose = Object.keys(Volumes ?? {}).filter((path) => !isPlaced(path.replace(/\/$/, ''), manager));
+    if (loose.length === 0) return had;
+    return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
+  }
+
+  /** Takes the images of deleted releases out of the engine. What fails is tried again the next time. */
+  async collect(): Promise<void> {
+    const { engine, directory, releaseDirectory } = this.#options;
+    for (const hex of await namesIn(directory)) {
+      const release: Digest = `sha256:${hex}`;
+      if (!/^[0-9a-f]{64}$/.test(hex) || existsSync(releaseDirectory(release))) continue;
+      this.#archives.delete(release);
+      if ((await engine.removeImage(this.#nameOf(release))).ok) await unlinkIfThere(join(directory, hex));
+    }
+  }
+
+  async #pull(reference: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
+    // A tag beside the digest is only a comment.
+    const had = await this.#options.engine.ensureImage(reference.replace(/:[^:/@]+@/, '@'), signal);
+    return had.ok ? ok({ ...had.value, digest: reference.split('@')[1] as Digest }) : had;
+  }
+
+  /** The name only finds the image. It counts if it has the archive's layers, and then runs by its id (I2). */
+  async #load(release: Digest, artifact: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
+    const { engine, directory, releaseDirectory } = this.#options;
+    const file = join(releaseDirectory(release), artifact);
+    const archive = this.#archives.get(release) ?? (await readImageArchive(file).catch(messageOf));
+    if (typeof archive === 'string') {
+      return refused(refusal('image-unusable', `The artifact ${artifact} is no image archive: ${archive}`));
+    }
+    this.#archives.set(release, archive);
+    const isSealed = ({ RootFS }: ContainerImage): boolean =>
+      digestJson(RootFS.Layers ?? []) === digestJson(archive.rootfs.diff_ids);
+    const sealed = ({ Id }: ContainerImage) => ok({ Id, Config: archive.config, digest: archive.digest });
+    const name = this.#nameOf(release);
+    const had = await engine.image(name);
+    if (!had.ok) return had;
+    if (had.value !== null && isSealed(had.value)) return sealed(had.value);
+    await makeDirectory(directory);
+    await writeDurably(join(directory, hexOf(release)), '', 0o600);
+    const loaded = await engine.load(renamed(archive, name), name, signal);
+    if (!loaded.ok) return loaded;
+    if (isSealed(loaded.value)) return sealed(loaded.value);
+    return refused(
+      refusal('image-unavailable', `The engine's image ${name} has other layers than the sealed archive.`),
+    );
+  }
+
+  #nameOf(release: Digest): string {
+    return `localhost/idunn/${this.#options.fleet}:${hexOf(release)}`;
+  }
+}
+
+const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
+
+/** For any other volume the engine would make a directory that ends with the container. */
+const isPlaced = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>
+  [
+    ...SCRATCH,
+    ...scratch,
+    ...stores.map(({ mount }) => mount),
+    ...mounts.map(({ destination }) => destination),
+  ].includes(path);

@@ -1,0 +1,150 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+import type { Exit } from '@idunn/authority';
+import { absent, type Evidence, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
+import type { ContainerContract } from '@idunn/release';
+import { readArgv } from '../../system/linux/proc.ts';
+import { processFiles } from '../process/process-files.ts';
+import { notStartable } from '../process/program-file.ts';
+import type { ImagePrograms, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
+import type { StartRequest } from '../supervisor/start-request.ts';
+import type { ContainerEngine } from './engine.ts';
+import type { ReleaseImages } from './images.ts';
+import type { Container } from './model.ts';
+import { ownNode } from './own-node.ts';
+import { changeOf, LOG_INSIDE, specOf, variablesOf } from './spec.ts';
+
+/** Looks at the runtime's own process until it is the launcher: so often, in milliseconds, and so many times. */
+const LOOK_MS = 5;
+const LOOKS = 2_000;
+/** For an image that sets neither. */
+const USUAL = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/tmp' } as const;
+
+export interface ContainerManagerOptions {
+  readonly engine: ContainerEngine;
+  readonly images: ReleaseImages;
+  readonly fleet: string;
+  readonly runtime: string;
+  readonly timers: Timers;
+}
+
+type Start = ManagedStart<ContainerContract>;
+
+/** A container for each activation. */
+export function createContainerManager(options: ContainerManagerOptions): ProcessManager<ContainerContract> {
+  const { engine, images, fleet, runtime, timers } = options;
+  const node = ownNode();
+  const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
+  const labelsOf = (name: string) => ({ 'idunn.fleet': fleet, 'idunn.activation': name });
+  /** Fleets may share an id, and never a runtime directory. */
+  const ofFleet = { 'idunn.runtime': runtime };
+  const daemon = randomUUID();
+
+  /** I6: the engine may make what a dead daemon asked for after the next one has found nothing under the name. */
+  async function removeUnstarted(): Promise<void> {
+    const listed = await engine.list(ofFleet);
+    for (const { Id, State, Labels } of listed.ok ? listed.value : []) {
+      if (State === 'created' && Labels['idunn.daemon'] !== daemon) await engine.remove(Id);
+    }
+  }
+
+  /** By its labels, which nobody can change, where somebody has renamed it. */
+  async function locate(name: string): Promise<Outcome<Container | null>> {
+    const named = await engine.inspect(unitOf(name));
+    if (!named.ok || named.value !== null) return named;
+    const listed = await engine.list(labelsOf(name));
+    if (!listed.ok) return listed;
+    return listed.value[0] === undefined ? ok(null) : engine.inspect(listed.value[0].Id);
+  }
+
+  async function find(name: string): Promise<Evidence<ManagedState>> {
+    const found = await locate(name);
+    if (!found.ok) return unknown(found.refusal.reason);
+    if (found.value === null) return absent;
+    const { Id: run, State } = found.value;
+    if (State.Status === 'running' || State.Status === 'paused') {
+      return seen({ kind: 'running', pid: State.Pid, run, unit: unitOf(name), changed: changeOf(found.value) });
+    }
+    const hasEnded = ['exited', 'stopped', 'dead', 'removing'].includes(State.Status);
+    return seen(hasEnded ? { kind: 'ended', exit: exitOf(State.ExitCode) } : { kind: 'starting' });
+  }
+
+  async function begin(start: Start, copy: string | null): Promise<Outcome<string>> {
+    const { name, request, runs } = start;
+    const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
+    if (!image.ok) return image;
+    const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+    if (!user.ok) return user;
+    const labels = { ...labelsOf(name), ...ofFleet, 'idunn.daemon': daemon, 'idunn.target': request.target };
+    const { output } = processFiles(runtime, name);
+    const spec = await specOf(start, image.value, { labels, user: user.value, node, copy, output });
+    const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
+    const begun = made.ok ? await engine.start(made.value) : made;
+    return begun.ok ? made : begun;
+  }
+
+  /** The engine may answer before its runtime has become the launcher. */
+  async function whenEntered({ name, words }: Start, pid: number): Promise<void> {
+    const { opened } = processFiles(runtime, name);
+    for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
+      const argv = await readArgv(pid).catch(() => null);
+      if (argv === null || argv[0] === words.argv[0]) return;
+      await pause(timers, LOOK_MS);
+    }
+  }
+
+  async function program(request: StartRequest): ReturnType<ImagePrograms<ContainerContract>['program']> {
+    const { launch, command } = request;
+    const image = await images.ensure(request.release, launch);
+    if (!image.ok) return image;
+    const { Entrypoint, Cmd, WorkingDir } = image.value.Config;
+    const entrypoint = launch.program.kind === 'image' ? launch.program.entrypoint : undefined;
+    const args = command.argv.length > 1 || entrypoint !== undefined ? command.argv.slice(1) : (Cmd ?? []);
+    const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args];
+    const port = launch.manager?.driver === 'container' ? launch.manager.port : undefined;
+    const told = port === undefined ? {} : { PORT: String(port) };
+    const environment = { ...USUAL, ...variablesOf(image.value), ...told, ...command.environment };
+    const words = { argv: [first, ...rest] as const, environment, entry: null, cwd: WorkingDir || '/' };
+    return ok({ words, marks: { image: image.value.digest } });
+  }
+
+  return {
+    async start(start) {
+      const begun = await begin(start, null);
+      if (!begun.ok) return begun;
+      const state = await find(start.name);
+      if (state.kind === 'seen' && state.value.kind === 'running') {
+        const { pid, run, unit, changed } = state.value;
+        if (changed !== null) return notStartable(unit, changed);
+        await whenEntered(start, pid);
+        return ok({ pid, run, unit });
+      }
+      return notStartable(unitOf(start.name), state.kind === 'unknown' ? state.because : 'it ended at once');
+    },
+    writesToFifo: true,
+    find,
+    async remove(name) {
+      const found = await locate(name);
+      const removed = found.ok && found.value !== null ? await engine.remove(found.value.Id) : found;
+      return removed.ok ? ok('removed') : removed;
+    },
+    // A container's control group empties with its first process, and the supervisor watches that.
+    subscribe() {},
+    close() {},
+    images: {
+      inside: { node: node.words, log: LOG_INSIDE },
+      program,
+      async rehearse(start, copy, signal) {
+        const begun = await begin(start, copy);
+        return begun.ok ? engine.wait(begun.value, signal) : begun;
+      },
+    },
+  };
+}
+
+/** Engines tell a signal as a shell does. */
+function exitOf(code: number): Exit {
+  const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
+  return signal === undefined ? { code, signal: null } : { code: null, signal };
+}

@@ -1,0 +1,124 @@
+import { existsSync } from 'node:fs';
+import { lchown, lstat, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ContainerContract } from '@idunn/release';
+import { groupsOf } from '../../system/linux/devices.ts';
+import type { ManagedStart } from '../supervisor/manager.ts';
+import { type ContainerGrants, confined } from './confined.ts';
+import { SCRATCH, type SealedImage } from './images.ts';
+import { type Container, type ContainerSpec, IMAGE_GROUP } from './model.ts';
+import { INSIDE, type OwnNode } from './own-node.ts';
+
+export const LOG_INSIDE = `${INSIDE}/log`;
+
+/** The launcher's loader would run what the image lists there before the grant, with the state mounted (I1). */
+const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', writable: false } as const;
+
+/** What an engine lets anybody change in a container that runs. */
+const ADJUSTABLE = ['Memory', 'CpuQuota', 'PidsLimit'] as const;
+const GIVEN = 'idunn.given';
+
+export interface SpecSite {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly user: string;
+  readonly node: OwnNode;
+  /** What stands in the place of the state. */
+  readonly copy: string | null;
+  /** The fifo that takes the program's output. */
+  readonly output: string;
+}
+
+/** The container of one start. It holds no secret: the program's environment is in the launcher's orders. */
+export async function specOf(
+  start: ManagedStart<ContainerContract>,
+  image: SealedImage,
+  { labels, user, node, copy, output }: SpecSite,
+): Promise<Outcome<ContainerSpec>> {
+  const { contract, request, words, runs, paths } = start;
+  const root = request.state?.root;
+  const stores = root === undefined ? ok([]) : await storeMounts(start, root, copy ?? root);
+  if (!stores.ok) return stores;
+  const mounts = [
+    ...node.mounts,
+    NO_PRELOAD,
+    { source: output, destination: LOG_INSIDE, writable: true },
+    ...paths.read
+      .filter((path) => existsSync(path))
+      .map((path) => ({ source: path, destination: path, writable: false })),
+    ...paths.write.map((path) => ({
+      source: path === root ? (copy ?? path) : path,
+      destination: path,
+      writable: true,
+    })),
+    ...stores.value,
+    ...contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null })),
+  ];
+  const { network, devices } = contract;
+  const granted = confined({ network, mounts, devices, limits: request.launch.limits });
+  // Where it can write, a program finds what the image has in /run and /var/tmp.
+  const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
+  const scratch = [...usual, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
+  const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
+  // The image's variables are the program's. The launcher must not act on such as LD_PRELOAD and NODE_OPTIONS.
+  const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
+  // A device that has gone since planning is named by the engine.
+  const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
+  return ok({
+    Image: image.Id,
+    Entrypoint: words.argv.slice(0, 1),
+    Cmd: words.argv.slice(1),
+    Env: Object.entries({ ...blanked, ...words.environment }).map(([name, value]) => `${name}=${value}`),
+    WorkingDir: words.cwd,
+    User: user,
+    Labels: { ...labels, [GIVEN]: JSON.stringify({ Image: image.Id, ...Object.fromEntries(limits) }) },
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      ...granted,
+      Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
+      GroupAdd: [...groups, ...(contract.writable === true ? [IMAGE_GROUP] : [])].map(String),
+      ReadonlyRootfs: contract.writable !== true,
+      // Many images listen on port 80, and the network is theirs alone.
+      ...(contract.port === undefined ? {} : { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
+    },
+  });
+}
+
+export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<Record<string, string>> =>
+  Object.fromEntries((Config.Env ?? []).map((line) => [line.split('=', 1)[0], line.slice(line.indexOf('=') + 1)]));
+
+/**
+ * The engine follows a link where a store should be, and would mount whatever it leads to. So a link is refused, and
+ * each store is mounted over itself too: the program then cannot put one there.
+ */
+async function storeMounts(
+  { contract, runs }: ManagedStart<ContainerContract>,
+  root: string,
+  shown: string,
+): Promise<Outcome<ContainerGrants['mounts']>> {
+  const mounts: ContainerGrants['mounts'][number][] = [];
+  for (const { path, mount } of contract.stores) {
+    const source = join(shown, path);
+    const isNew = await mkdir(source, { mode: 0o700 }).then(
+      () => true,
+      () => false,
+    );
+    if (isNew && runs !== null) await lchown(source, runs.uid, runs.gid);
+    if ((await lstat(source).catch(() => null))?.isDirectory() !== true) {
+      return refused(refusal('store-not-plain', `The store ${join(root, path)}: it is not a directory.`));
+    }
+    for (const destination of new Set([mount, join(root, path)])) mounts.push({ source, destination, writable: true });
+  }
+  return ok(mounts);
+}
+
+/** How a container differs from what it was given; `null` if it does not. */
+export function changeOf({ Image, State, Config, HostConfig }: Container): string | null {
+  if (State.Status === 'paused') return 'it is paused';
+  const { Name: policy } = HostConfig['RestartPolicy'] as { readonly Name: string };
+  if (policy !== 'no' && policy !== '') return `its restart policy is ${policy}`;
+  const now: Readonly<Record<string, unknown>> = { ...HostConfig, Image };
+  const given = Object.entries(JSON.parse(Config.Labels?.[GIVEN] ?? '{"Image":null}') as object);
+  const [name, was] = given.find(([field, value]) => now[field] !== value) ?? [];
+  return name === undefined ? null : `its ${name} is ${String(now[name])} and was given as ${String(was)}`;
+}

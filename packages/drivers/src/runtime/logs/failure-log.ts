@@ -1,0 +1,125 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Json, Refusal } from '@idunn/kernel';
+import type { ReleasePort } from '@idunn/release';
+import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
+import { logFiles, type Redactor } from '../activations/log-file.ts';
+import { logPathIn } from '../activations/log-names.ts';
+import { bytesOf, statsOf } from './log-cursor.ts';
+import type { LogName } from './port.ts';
+
+/** What can fail before a launch. It is also the name of the process under which its log is kept. */
+export type FailedPart = 'build' | 'rehearsal';
+
+/** Of a longer log, half of this is kept from each end. */
+export const FAILURE_LOG_BYTES = 4 * 1_048_576;
+/** Kept for each target and part. */
+export const KEPT_FAILURE_LOGS = 5;
+const FIRST_LINES = 10;
+/** The command line shows no more of a refusal's last lines. */
+const SHOWN_LAST_LINES = 30;
+const LINE_CHARACTERS = 2_000;
+/** The most that a binding's `log_files` permits. */
+const ROTATED_LIMIT = 100;
+
+const prefixOf = (part: string): string => `failed-${part}-`;
+
+/** The log belongs to no launch. */
+export const isFailureLog = ({ activation, process }: LogName): boolean => activation.startsWith(prefixOf(process));
+
+/** A log with its rotated files, within the limit. Without a redactor, its secrets must have been taken out. */
+export async function wholeLog(log: string, redactor?: Redactor): Promise<string> {
+  const files = logFiles(log, ROTATED_LIMIT).filter(existsSync).toReversed();
+  const sizes = await Promise.all(files.map(async (file) => (await statsOf(file))?.size ?? 0));
+  const read = async (from: number, to: number): Promise<string> => {
+    let [text, offset] = ['', 0];
+    for (const [index, file] of files.entries()) {
+      const size = sizes[index] ?? 0;
+      const [start, end] = [Math.max(0, from - offset), Math.min(size, to - offset)];
+      if (start < end) text += (await bytesOf(file, start, end)) ?? '';
+      offset += size;
+    }
+    return text;
+  };
+  const [total, half] = [sizes.reduce((sum, size) => sum + size, 0), FAILURE_LOG_BYTES / 2];
+  const bytes =
+    total <= FAILURE_LOG_BYTES
+      ? await read(0, total)
+      : joinEnds(await read(0, half), await read(total - half, total), total);
+  return Buffer.from(redactor?.redact(bytes) ?? bytes, 'latin1').toString('utf8');
+}
+
+/** Only whole lines stay, because half a line may hold half a secret. */
+function joinEnds(begin: string, end: string, total: number): string {
+  const head = begin.slice(0, begin.lastIndexOf('\n') + 1);
+  const tail = end.includes('\n') ? end.slice(end.indexOf('\n') + 1) : '';
+  return `${head}idunn: ${total - head.length - tail.length} bytes are left out here\n${tail}`;
+}
+
+/** The first lines that are not among the last `shown`. Ruby, Java and Go print the cause above a long trace. */
+export function firstLinesOf(lines: readonly string[], shown: number): string[] {
+  const count = Math.min(FIRST_LINES, Math.max(0, lines.length - shown));
+  return lines.slice(0, count).map((line) => line.slice(0, LINE_CHARACTERS).toWellFormed());
+}
+
+export const linesOf = (text: string): string[] => (text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/));
+
+export interface FailureLog {
+  /** The fleet's directory of logs. */
+  readonly logs: string;
+  readonly target: string;
+  readonly part: FailedPart;
+  /** Without secrets. */
+  readonly text: string;
+}
+
+/** Keeps the output for `idunn logs`, and adds that command and the first lines to the refusal. */
+export async function withKeptLog(why: Refusal, log: FailureLog): Promise<Refusal> {
+  if (log.text === '') return why;
+  const detail = fieldsOf(why.detail);
+  const { lastLines } = detail;
+  const lastCount = Array.isArray(lastLines) ? Math.min(lastLines.length, SHOWN_LAST_LINES) : Infinity;
+  const firstLines = firstLinesOf(linesOf(log.text), lastCount);
+  const fields = Object.entries(detail).flatMap((field): (readonly [string, Json])[] =>
+    field[0] === 'lastLines' ? [['firstLines', firstLines], field] : [field],
+  );
+  const shown = firstLines.length === 0 ? why : { ...why, detail: Object.fromEntries(fields) };
+  // A full disk must not hide the failure itself.
+  const file = await keep(log).catch(() => null);
+  if (file === null) return shown;
+  const remedy = `${why.remedy} The whole output: idunn logs ${log.target} --process ${log.part}`;
+  return { ...shown, remedy, ...('log' in detail && { detail: { ...fieldsOf(shown.detail), log: file } }) };
+}
+
+const fieldsOf = (detail: Json | undefined): Readonly<Record<string, Json>> =>
+  typeof detail === 'object' && detail !== null && !Array.isArray(detail) ? (detail as Record<string, Json>) : {};
+
+async function keep({ logs, target, part, text }: FailureLog): Promise<string> {
+  const file = logPathIn(logs, target, `${prefixOf(part)}${randomUUID()}`, part);
+  const directory = dirname(file);
+  await makeDirectory(directory);
+  const names = (await namesIn(directory)).filter((name) => name.startsWith(prefixOf(part)));
+  const dated = await Promise.all(
+    names.map(async (name) => ({ name, atMs: (await statsOf(join(directory, name)))?.mtimeMs ?? 0 })),
+  );
+  const older = dated.toSorted((one, other) => other.atMs - one.atMs).slice(KEPT_FAILURE_LOGS - 1);
+  for (const { name } of older) await unlinkIfThere(join(directory, name));
+  await placePrivate(file, text.endsWith('\n') ? text : `${text}\n`);
+  return file;
+}
+
+/** A step's own log lies in the stage, which the next build replaces. The runner has taken the secrets out of it. */
+export const withBuildLogs = <Port extends ReleasePort>(logs: string, port: Port): Port => ({
+  ...port,
+  async seal(plan, signal, progress) {
+    const sealed = await port.seal(plan, signal, progress);
+    const { log } = sealed.ok || signal.aborted ? {} : fieldsOf(sealed.refusal.detail);
+    if (sealed.ok || typeof log !== 'string') return sealed;
+    const text = await wholeLog(log);
+    return {
+      ok: false,
+      refusal: await withKeptLog(sealed.refusal, { logs, target: plan.target, part: 'build', text }),
+    };
+  },
+});

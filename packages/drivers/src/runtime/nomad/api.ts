@@ -1,0 +1,76 @@
+import { readFile } from 'node:fs/promises';
+import { request as http, type IncomingMessage } from 'node:http';
+import { request as https, type RequestOptions } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { NomadSettings } from '@idunn/release';
+import type { ZodType } from 'zod';
+import { messageOf } from '../../system/errors.ts';
+import { readSecretFile } from '../../system/secrets/file.ts';
+
+const ANSWER_MS = 10_000;
+/** How long Nomad may hold a blocking query. It adds up to a sixteenth. */
+const BLOCK_MS = 60_000;
+
+export interface NomadAsk {
+  readonly method?: 'POST' | 'DELETE';
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: unknown;
+  /** Makes it a blocking query: it is answered once Nomad's state is past the index. */
+  readonly after?: { readonly index: string; readonly signal: AbortSignal };
+}
+
+export interface NomadAnswer<Value> {
+  /** `null`: Nomad has no such thing. */
+  readonly value: Value | null;
+  readonly index: string;
+}
+
+/** One request. Token and certificates are read each time, so they can be renewed under a running daemon. */
+export async function askNomad<Value>(
+  settings: NomadSettings,
+  path: string,
+  shape: ZodType<Value>,
+  { method, query, body, after }: NomadAsk = {},
+): Promise<Outcome<NomadAnswer<Value>>> {
+  const { address, namespace } = settings;
+  const url = new URL(`/v1/${path}`, address);
+  const blocking = after === undefined ? {} : { index: after.index, wait: `${BLOCK_MS}ms` };
+  url.search = String(new URLSearchParams({ namespace, ...query, ...blocking }));
+  const limit = AbortSignal.timeout(after === undefined ? ANSWER_MS : BLOCK_MS + ANSWER_MS);
+  const signal = after === undefined ? limit : AbortSignal.any([limit, after.signal]);
+  try {
+    const credentials = await credentialsOf(settings);
+    if (!credentials.ok) return credentials;
+    const options = { ...credentials.value, method: method ?? 'GET', signal, agent: false };
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      (url.protocol === 'https:' ? https : http)(url, options, resolve)
+        .on('error', reject)
+        .end(body === undefined ? undefined : JSON.stringify(body));
+    });
+    const [status, said] = [answer.statusCode ?? 0, await text(answer)];
+    const index = String(answer.headers['x-nomad-index'] ?? 0);
+    if (status === 200) return ok({ value: shape.parse(JSON.parse(said)), index });
+    // Any web server says 404. Only Nomad's own is evidence of absence (I10).
+    if (status === 404 && answer.headers['x-nomad-index'] !== undefined) return ok({ value: null, index });
+    const reason = `${status} ${said.replace(/\s+/g, ' ').trim().slice(0, 500)}`;
+    return refused(refusal('nomad-request-refused', `Nomad at ${address} answers ${url.pathname} with ${reason}.`));
+  } catch (error) {
+    const because = limit.aborted ? 'the time ran out' : messageOf(error).replace(/\s+/g, ' ').slice(0, 300);
+    return refused(refusal('manager-unreachable', `Nomad at ${address} gives no usable answer: ${because}.`));
+  }
+}
+
+async function credentialsOf(settings: NomadSettings): Promise<Outcome<RequestOptions>> {
+  const secret = async (field: 'token_file' | 'key_file'): Promise<Outcome<Buffer | undefined>> => {
+    const file = settings[field];
+    return file === undefined ? ok(undefined) : readSecretFile(file, `nomad.${field} ${file}`);
+  };
+  const [token, key] = await Promise.all([secret('token_file'), secret('key_file')]);
+  if (!token.ok) return token;
+  if (!key.ok) return key;
+  const plain = async (file?: string): Promise<Buffer | undefined> => (file === undefined ? file : readFile(file));
+  const [ca, cert] = await Promise.all([plain(settings.ca_file), plain(settings.cert_file)]);
+  const headers = token.value === undefined ? {} : { 'x-nomad-token': String(token.value).trim() };
+  return ok({ headers, ca, cert, key: key.value, servername: settings.server_name });
+}

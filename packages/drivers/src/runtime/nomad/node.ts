@@ -1,0 +1,54 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { NomadSettings } from '@idunn/release';
+import { z } from 'zod';
+import type { DriverTrial } from '../../system/trial.ts';
+import { askNomad } from './api.ts';
+
+const agent = z.object({ stats: z.object({ client: z.object({ node_id: z.string() }).optional() }) });
+const node = z.object({
+  ID: z.string(),
+  Name: z.string(),
+  NodePool: z.string(),
+  Status: z.string(),
+  SchedulingEligibility: z.string(),
+  Attributes: z.record(z.string(), z.string()),
+});
+export type NomadNode = z.infer<typeof node>;
+
+/** Without control groups Nomad counts resources and enforces none. */
+export const enforcesResources = ({ Attributes }: NomadNode): boolean => Attributes['os.cgroups.version'] !== undefined;
+
+/** The node of the agent that fleet.toml names, if it can take an allocation now. */
+export async function usableNode(settings: NomadSettings): Promise<Outcome<NomadNode>> {
+  const self = await askNomad(settings, 'agent/self', agent);
+  if (!self.ok) return self;
+  const id = self.value.value?.stats.client?.node_id;
+  if (id === undefined) return unusable(`The Nomad agent at ${settings.address} is no client`);
+  const found = await askNomad(settings, `node/${id}`, node);
+  if (!found.ok) return found;
+  const { value } = found.value;
+  if (value === null) return unusable(`The Nomad node ${id} has not joined its cluster`);
+  const named = `The Nomad node ${value.Name}`;
+  if (value.Status !== 'ready') return unusable(`${named} is ${value.Status}`);
+  if (value.SchedulingEligibility !== 'eligible') return unusable(`${named} is ${value.SchedulingEligibility}`);
+  return value.Attributes['driver.raw_exec'] === undefined ? unusable(`${named} has raw_exec turned off`) : ok(value);
+}
+
+const unusable = (reason: string): Outcome<never> => refused(refusal('nomad-node-unusable', `${reason}.`));
+
+/** Starts nothing, so it cannot show that the token may submit jobs. */
+export async function tryNomad(settings: NomadSettings): Promise<DriverTrial> {
+  const found = await usableNode(settings);
+  if (!found.ok) return failedTrial(found.refusal);
+  const listed = await askNomad(settings, 'jobs', z.unknown(), { query: { per_page: '1' } });
+  if (!listed.ok) return failedTrial(listed.refusal);
+  const limits = enforcesResources(found.value) ? 'enforces memory and cores' : 'enforces neither memory nor cores';
+  const proves = `the end of all processes, by control group; the node ${found.value.Name} ${limits}`;
+  return { kind: 'usable', version: found.value.Attributes['nomad.version'] ?? 'unknown', proves };
+}
+
+const failedTrial = ({ code, reason, remedy }: Refusal): DriverTrial => ({
+  kind: code === 'manager-unreachable' ? 'missing' : 'unusable',
+  because: reason,
+  remedy,
+});

@@ -1,0 +1,120 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Timers } from '@idunn/kernel';
+import {
+  enter,
+  type Hierarchy,
+  makeGroup,
+  ownGroup,
+  parseHierarchies,
+  standingIn,
+} from '../../system/linux/control-group.ts';
+
+/** The daemon's own group below the delegated one, also as `DelegateSubgroup=` of its unit. */
+const SUBGROUP = 'idunn-daemon';
+/** Where the keeper of a scope stands: a group with limits below it may hold no process itself. */
+const KEEPER = 'keeper';
+/** Where the router and the attendant stand in a scope. */
+const HELPERS = 'helpers';
+/** How long systemd may take to answer, in milliseconds. */
+const ANSWER_MS = 5_000;
+
+/**
+ * The control group that is delegated to a fleet, with the controllers that hold limits; `null` where none is. It is a
+ * scope of the fleet's own, where systemd makes one, else the group that the daemon was started in, which it leaves for
+ * one below: what shares controllers out holds no process itself.
+ */
+export async function delegatedGroup(fleet: string, timers: Timers): Promise<string | null> {
+  const hierarchy = unifiedHierarchy();
+  if (hierarchy === undefined) return null;
+  const own = ownGroup(hierarchy) ?? '/';
+  if (basename(own) === SUBGROUP) return dirname(own);
+  // As sd_booted(3) tells it.
+  const scope = existsSync('/run/systemd/system') ? await scopeOf(fleet, hierarchy, timers).catch(() => null) : null;
+  return scope ?? standBelow(hierarchy, own);
+}
+
+const unifiedHierarchy = (): Hierarchy | undefined =>
+  parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')).find(({ name }) => name === 'unified');
+
+/**
+ * Moves a helper out of the daemon's unit into the fleet's scope, where there is one. Left behind in a stopped unit, it
+ * would get no SIGTERM at shutdown.
+ */
+export function moveToScope(delegated: string | null, pid: number): void {
+  try {
+    for (const { hierarchy, path } of helperGroups(delegated)) enter(hierarchy, path, pid);
+  } catch {
+    // It serves as well where it is.
+  }
+}
+
+/** The group of the helpers in the fleet's scope; none where there is no scope, or the group cannot be made. */
+export function helperGroups(delegated: string | null): readonly { hierarchy: Hierarchy; path: string }[] {
+  if (delegated?.endsWith('.scope') !== true) return [];
+  const hierarchy = unifiedHierarchy();
+  if (hierarchy === undefined) return [];
+  try {
+    makeGroup(hierarchy, join(delegated, HELPERS));
+    return [{ hierarchy, path: join(delegated, HELPERS) }];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Moves this process, and the command that waits for it, into a group of their own; `null`, and nothing moved, where
+ * that cannot be or others stand there too. Never in a service of systemd, which could start no other daemon there.
+ */
+function standBelow(hierarchy: Hierarchy, own: string): string | null {
+  if (own === '/' || own.endsWith('.service')) return null;
+  const below = join(own, SUBGROUP);
+  const ours = [process.pid, process.ppid];
+  try {
+    const standing = standingIn(join(hierarchy.mount, own));
+    if (standing.some((pid) => !ours.includes(pid))) return null;
+    makeGroup(hierarchy, below);
+    for (const pid of standing) enter(hierarchy, below, pid);
+    return own;
+  } catch {
+    return null;
+  }
+}
+
+/** The scope of a fleet, made where it is not there. It stands while this daemon or a program in it does. */
+async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Promise<string | null> {
+  const unit = `idunn-${fleet}.scope`;
+  const manager = process.geteuid?.() === 0 ? '--system' : '--user';
+  const words = [manager, 'show', '--property=ControlGroup', '--value', unit];
+  const { stdout } = await promisify(execFile)('systemctl', words, { timeout: ANSWER_MS });
+  const standing = stdout.trim();
+  // At shutdown the daemon stops first, or it would restart what systemd ends; disks and network go last.
+  const order = [`Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
+  const properties = ['Delegate=yes', `Description=Idunn, the services of ${fleet}`, ...order];
+  const set = properties.map((property) => `--property=${property}`);
+  const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
+  const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
+  // It ends with this daemon, whose end closes its input.
+  const keeper = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
+  const withdraw = timers.after(ANSWER_MS, () => keeper.kill('SIGKILL'));
+  keeper.stdin.on('error', () => undefined);
+  keeper.stdin.write('\n');
+  // What comes back is told by `cat`, which runs inside.
+  const inside = await Promise.race([
+    once(keeper.stdout, 'data').then(() => true),
+    once(keeper, 'close').then(() => false),
+  ]);
+  withdraw();
+  if (!inside) return null;
+  const group = standing === '' ? ownGroup(hierarchy, readFileSync(`/proc/${keeper.pid}/cgroup`, 'utf8')) : standing;
+  if (group === null) return null;
+  makeGroup(hierarchy, join(group, KEEPER));
+  enter(hierarchy, join(group, KEEPER), keeper.pid);
+  keeper.unref();
+  for (const stream of [keeper.stdin, keeper.stdout]) if (stream instanceof Socket) stream.unref();
+  return group;
+}

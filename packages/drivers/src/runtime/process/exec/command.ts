@@ -1,0 +1,31 @@
+import { basename, dirname, resolve } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { findProgram } from '../../../system/sandbox/find.ts';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { ExecOrders } from '../../supervisor/executing.ts';
+import { executedWords } from '../program-file.ts';
+
+const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
+
+/** The operator's command in the place of the program's own, with the program's directory and variables. */
+export function commandWords(
+  { run, command, terminal }: Pick<ExecOrders, 'run' | 'command' | 'terminal'>,
+  { argv: [own], environment, cwd }: LaunchWords,
+): Outcome<LaunchWords> {
+  const path = environment['PATH'] ?? `${dirname(own)}:${DEFAULT_PATH}`;
+  const [name = findProgram('bash') ?? '/bin/sh', ...args] = command;
+  // `node` is the release's own Node, wherever PATH leads.
+  const program = name.includes('/') ? resolve(cwd, name) : name === basename(own) ? own : findProgram(name, path);
+  if (program === null) {
+    return refused(refusal('exec-command-missing', `No directory of the release’s PATH (${path}) has ${name}.`));
+  }
+  const argv = executedWords([program, ...args], path);
+  if (!argv.ok) return refused(refusal('exec-command-missing', argv.refusal.reason));
+  const added = {
+    PATH: path,
+    // It is not the activation: nobody takes it for the program, and the SDK will not speak for the program from it.
+    IDUNN_ACTIVATION: run,
+    ...(terminal === null ? {} : { TERM: terminal.type }),
+  };
+  return ok({ argv: argv.value, environment: { ...environment, ...added }, entry: null, cwd });
+}

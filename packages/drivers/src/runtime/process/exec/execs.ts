@@ -1,0 +1,123 @@
+import { constants } from 'node:os';
+import { type Outcome, ok } from '@idunn/kernel';
+import { isErrno } from '../../../system/errors.ts';
+import { identify, vital } from '../../../system/linux/identity.ts';
+import type { ExecCause, ExecEnd, ExecOrders, Executing, RunningExec } from '../../supervisor/executing.ts';
+import type { ExecSite, StartedExec } from './start-exec.ts';
+
+/** A command that may write gets so long to end by itself, in milliseconds. A handover may be waiting for it. */
+const GRACE_MS = 2_000;
+
+/** Most daemons never run a command. */
+const load = () => Promise.all([import('./start-exec.ts'), import('./keeping.ts')]);
+
+interface Entry {
+  readonly request: ExecOrders;
+  cause: ExecCause | null;
+  /** Acts on the cause; nothing before the command runs. */
+  end: (cause: ExecCause) => void;
+  lives: () => boolean;
+}
+
+/** The commands of `idunn exec` that run. */
+export class Execs implements Executing {
+  readonly #site: ExecSite;
+  readonly #entries = new Set<Entry>();
+
+  constructor(site: ExecSite) {
+    this.#site = site;
+  }
+
+  async startExec(request: ExecOrders): Promise<Outcome<RunningExec>> {
+    const entry: Entry = { request, cause: null, end: () => {}, lives: () => true };
+    this.#entries.add(entry);
+    const undo: (() => unknown)[] = [];
+    const finish = async (): Promise<void> => {
+      try {
+        await this.#endGroups(request.run, request.activation.activation);
+      } finally {
+        this.#entries.delete(entry);
+        await Promise.allSettled(undo.map(async (step) => step()));
+      }
+    };
+    let started: Outcome<StartedExec> | null = null;
+    try {
+      const [{ startCommand }] = await load();
+      started = await startCommand(request, this.#site, undo);
+      return started.ok ? ok(this.#follow(entry, started.value, finish)) : started;
+    } finally {
+      if (started?.ok !== true) await finish();
+    }
+  }
+
+  async clearExec(run: string, activation: string): Promise<void> {
+    if (!(await this.#endGroups(run, activation))) throw new Error(`processes of ${run} outlive SIGKILL`);
+    // Looking at them removes the files of those that have ended.
+    await this.#site.joins.joined(activation);
+  }
+
+  /** Ends the commands of an activation. A fence concerns only those that may write. */
+  endOf(activation: string, cause: ExecCause): void {
+    const concerned = [...this.#entries].filter(
+      ({ request }) => request.activation.activation === activation && (request.withLease || cause !== 'fenced'),
+    );
+    for (const entry of concerned) tell(entry, cause);
+  }
+
+  #follow(entry: Entry, started: StartedExec, finish: () => Promise<void>): RunningExec {
+    const streams = started.streams.attach(started.pipes);
+    const { from } = this.#site.machine;
+    const spawned = identify(started.pid, null, from);
+    const lives = (): boolean => spawned.kind === 'seen' && vital(spawned.value, from).kind === 'seen';
+    // What it started goes with it: by the end of its namespace, or of its group.
+    const kill = (): void => void (lives() && send(started.pid, 'SIGKILL'));
+    const signal = (name: NodeJS.Signals): void => {
+      if (!lives()) return;
+      const leader = started.leader();
+      // Just born, it leads no group yet.
+      if (leader === null || !(send(-leader, name) || send(leader, name))) send(started.pid, name);
+    };
+    let withdraw = (): void => {};
+    const ending = Promise.withResolvers<ExecCause>();
+    entry.end = (cause) => {
+      ending.resolve(cause);
+      if (!entry.request.withLease) return kill();
+      // A shell at a terminal ignores SIGTERM. A stop of the tree sends that itself.
+      if (streams.hasTerminal) signal('SIGHUP');
+      else if (cause !== 'fenced' && cause !== 'service-stopped') signal('SIGTERM');
+      withdraw = this.#site.options.timers.after(GRACE_MS, kill);
+    };
+    if (entry.cause !== null) entry.end(entry.cause);
+    // One that has exited by itself was not ended for any cause.
+    entry.lives = lives;
+    const ended = started.exit.then(async (exit): Promise<ExecEnd> => {
+      const { cause } = entry;
+      withdraw();
+      await finish();
+      const number = constants.signals[exit?.signal as NodeJS.Signals] as number | undefined;
+      return { exitCode: exit?.code ?? (number === undefined ? null : 128 + number), cause };
+    });
+    return { ...streams, signal, end: (cause) => tell(entry, cause), ending: ending.promise, ended };
+  }
+
+  async #endGroups(run: string, activation: string): Promise<boolean> {
+    const [{ groupsOf }, { endGroups }] = await load();
+    return endGroups(groupsOf(this.#site, run, activation), this.#site.options.timers);
+  }
+}
+
+/** The first cause counts. */
+function tell(entry: Entry, cause: ExecCause): void {
+  if (entry.cause !== null || !entry.lives()) return;
+  entry.cause = cause;
+  entry.end(cause);
+}
+
+function send(pid: number, name: NodeJS.Signals): boolean {
+  try {
+    return process.kill(pid, name);
+  } catch (error) {
+    if (isErrno(error, 'ESRCH')) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,50 @@
+import { spawn } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { killGroup, removeGroup, whenEmpty } from '../../../system/linux/control-group.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+
+const isSource = import.meta.url.endsWith('.ts');
+const KEEPER = fileURLToPath(new URL(isSource ? './keeper.ts' : './keeper.js', import.meta.url));
+const ARGV = ['--no-warnings', '--v8-pool-size=0', ...(isSource ? ['--conditions=source'] : []), KEEPER];
+/** How long what SIGKILL was sent to may take to be seen gone, in milliseconds. */
+const KILL_MS = 5_000;
+
+export interface KeeperOrders {
+  /** Directories of the control groups that the command may stand in. */
+  readonly groups: { readonly unified: readonly string[]; readonly legacy: readonly string[] };
+  /** Held open for a command that may only read them. */
+  readonly databases: readonly string[];
+  readonly runs: RunsAs | null;
+}
+
+/** Starts the keeper of a command. Answers, once it keeps, the function that dismisses it. */
+export function startKeeper(orders: KeeperOrders): Promise<Outcome<() => Promise<void>>> {
+  const keeper = spawn(process.execPath, [...ARGV, JSON.stringify(orders)], {
+    cwd: '/',
+    env: {},
+    // What ends the daemon's process group must leave it.
+    detached: true,
+    stdio: ['pipe', 'pipe', 'ignore'],
+  });
+  const closed = new Promise<string>((resolve) => {
+    keeper.on('error', (error) => resolve(error.message));
+    keeper.on('close', (code, signal) => resolve(`it ended with ${signal ?? code}`));
+  });
+  const dismiss = async (): Promise<void> => {
+    keeper.kill('SIGKILL');
+    await closed;
+  };
+  return Promise.race([
+    new Promise<Outcome<typeof dismiss>>((resolve) => void keeper.stdout.once('data', () => resolve(ok(dismiss)))),
+    closed.then((why) => refused(refusal('exec-not-started', `The keeper of the command did not start: ${why}.`))),
+  ]);
+}
+
+/** Kills whoever stands in the groups and removes them; false if somebody outlives that. */
+export async function endGroups({ unified, legacy }: KeeperOrders['groups'], timers: Timers): Promise<boolean> {
+  for (const directory of unified) killGroup(directory);
+  const left = await Promise.all(unified.map((directory) => whenEmpty(directory, KILL_MS, timers)));
+  for (const directory of [...unified, ...legacy]) removeGroup(directory);
+  return left.every(({ kind }) => kind === 'absent');
+}

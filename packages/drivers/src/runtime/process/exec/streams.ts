@@ -1,0 +1,69 @@
+import { closeSync, fchownSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
+import { libc } from '@idunn/kernel/ownership';
+import type { RunsAs } from '../../../system/user/words.ts';
+import type { ExecStreams } from '../../supervisor/executing.ts';
+import type { Pipes, StandardStream } from '../../supervisor/joining.ts';
+
+/** Standard streams that wait for their command. */
+export interface OpenedStreams {
+  readonly hasTerminal: boolean;
+  readonly stdio: readonly [StandardStream, StandardStream, StandardStream];
+  /** Call once the command is born. */
+  attach(pipes: Pipes): ExecStreams;
+  /** Call once no process has them any more, or none ever will. What was written can still be read. */
+  close(): void;
+}
+
+const CLOSE_ON_EXEC = 0o2_000_000;
+
+/** A program that opens `/dev/stdout` needs the permission to. */
+export function giveDescriptor(descriptor: number, runs: RunsAs | null): void {
+  if (runs !== null) fchownSync(descriptor, runs.uid, runs.gid);
+}
+
+/** Real pipes where the runtime can make them: Node's own are sockets, which `/dev/stdin` cannot open. */
+export function openPipes(runs: RunsAs | null): OpenedStreams {
+  const [input, output, errors] = [pipe(runs), pipe(runs), pipe(runs)];
+  const theirs = [input?.read, output?.write, errors?.write];
+  const ours = [input?.write, output?.read, errors?.read];
+  const closeAll = (descriptors: (number | undefined)[]): void => {
+    for (const descriptor of descriptors.splice(0)) if (descriptor !== undefined) closeSync(descriptor);
+  };
+  const reading = (fd: number): Readable => new Socket({ fd, readable: true, writable: false });
+  let stdin: Writable | null = null;
+  return {
+    hasTerminal: false,
+    stdio: [input?.read ?? 'pipe', output?.write ?? 'pipe', errors?.write ?? 'pipe'],
+    attach(pipes) {
+      closeAll(theirs);
+      ours.length = 0;
+      const sink = input === null ? pipes.stdin : new Socket({ fd: input.write, readable: false, writable: true });
+      const stdout = output === null ? pipes.stdout : reading(output.read);
+      if (sink === null || stdout === null) throw new TypeError('a command has its standard streams');
+      stdin = sink.on('error', () => {});
+      return {
+        hasTerminal: false,
+        stdout,
+        stderr: errors === null ? pipes.stderr : reading(errors.read),
+        write: (bytes) => new Promise((resolve) => void sink.write(bytes, (error) => resolve(!error))),
+        endInput: () => void sink.end(),
+        resize: () => {},
+      };
+    },
+    close() {
+      closeAll(theirs);
+      closeAll(ours);
+      stdin?.destroy();
+    },
+  };
+}
+
+function pipe(runs: RunsAs | null): { readonly read: number; readonly write: number } | null {
+  const ends = new Int32Array(2);
+  if (libc()?.pipe2(ends, CLOSE_ON_EXEC) !== 0) return null;
+  const [read = -1, write = -1] = ends;
+  giveDescriptor(read, runs);
+  return { read, write };
+}

@@ -1,0 +1,109 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import { isDirectory } from '../../system/files.ts';
+import { type Hierarchy, members, populated } from '../../system/linux/control-group.ts';
+import { identify, type Standpoint, vital } from '../../system/linux/identity.ts';
+import { readStat } from '../../system/linux/proc.ts';
+import type { RecalledStart } from '../supervisor/port.ts';
+import { carriersOf } from './carriers.ts';
+import type { ProcessFiles } from './process-files.ts';
+import { readProcess, readTicket, type Ticket } from './ticket.ts';
+
+export interface Search {
+  readonly activation: string;
+  readonly files: ProcessFiles;
+  readonly from: Standpoint;
+  readonly unified: Hierarchy | null;
+  /** Where this activation's group would be, had one been made; `null` where no groups can be made. */
+  readonly expectedGroup: string | null;
+}
+
+/** What was found: the process that was started, and whether anybody of its tree can be left. */
+export interface FoundProcess {
+  readonly identity: ProcessIdentity;
+  /** `ended`: the started process is gone, but its tree is not. */
+  readonly main: 'alive' | 'ended';
+}
+
+/**
+ * Looks for an activation's process: by the recorded identity, by its control group, by the public activation id in the
+ * environment. `absent` is a proof that nobody can be left (I10); what cannot be proven is unknown.
+ */
+export async function findProcess(search: Search): Promise<Evidence<FoundProcess>> {
+  const ticket = readTicket(search.files);
+  if (ticket === null) return findWithoutTicket(search);
+  if (ticket === 'damaged') return byEnvironment(search, null, 'its ticket cannot be read');
+  if (ticket.bootId !== search.from.bootId) return absent;
+  const recorded = readProcess(search.files);
+  if (recorded !== null && recorded !== 'damaged') {
+    const alive = vital(recorded, search.from);
+    if (alive.kind === 'unknown') return alive;
+    if (alive.kind === 'seen') return seen({ identity: recorded, main: 'alive' });
+  }
+  if (ticket.controlGroup !== null)
+    return inGroup(search, ticket.controlGroup, recorded === 'damaged' ? null : recorded);
+  return byEnvironment(search, ticket, 'it had no control group, so a descendant may live');
+}
+
+/** Judges the recorded process alone, without any search. */
+export function statusOf(ticket: Ticket, files: ProcessFiles, from: Standpoint): RecalledStart['status'] {
+  if (ticket.bootId !== from.bootId) return 'ended';
+  const recorded = readProcess(files);
+  if (recorded === null || recorded === 'damaged') return 'unknown';
+  return ({ seen: 'running', absent: 'ended', unknown: 'unknown' } as const)[vital(recorded, from).kind];
+}
+
+/**
+ * Without a ticket nothing was ever spawned, as long as the directory itself is there to say so; what was retired and
+ * seen gone is gone.
+ */
+async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>> {
+  if (isDirectory(search.files.own) || existsSync(search.files.gone)) return absent;
+  if (search.expectedGroup !== null) {
+    const found = await inGroup(search, search.expectedGroup, null);
+    // An earlier daemon may have had its groups elsewhere.
+    return found.kind === 'absent' ? (eldest(await carriersOf(search.activation, search.from)) ?? found) : found;
+  }
+  return byEnvironment(search, null, `its directory ${search.files.own} is missing`);
+}
+
+async function inGroup(
+  search: Search,
+  group: string,
+  recorded: ProcessIdentity | null,
+): Promise<Evidence<FoundProcess>> {
+  if (search.unified === null) return unknown('the control group hierarchy is not mounted any more');
+  const directory = join(search.unified.mount, group);
+  const living = populated(directory);
+  if (living.kind !== 'seen') return living;
+  if (recorded !== null) return seen({ identity: recorded, main: 'ended' });
+  // Spawned and never recorded: the eldest process is the one that was started.
+  const identities = members(directory).flatMap((pid) => {
+    const identity = identify(pid, group, search.from);
+    return identity.kind === 'seen' ? [identity.value] : [];
+  });
+  return eldest(identities) ?? unknown(`no process of ${group} can be identified`);
+}
+
+/** Environments find; they never prove absence, because a program may have overwritten its own. */
+async function byEnvironment(search: Search, ticket: Ticket | null, because: string): Promise<Evidence<FoundProcess>> {
+  const found = eldest(await carriersOf(search.activation, search.from));
+  if (found !== null) return found;
+  return ticket?.singleProcess === true ? absent : unknown(because);
+}
+
+function eldest(identities: readonly ProcessIdentity[]): Evidence<FoundProcess> | null {
+  const [first] = identities.toSorted((a, b) => {
+    const byStart = BigInt(a.startTime) - BigInt(b.startTime);
+    // Within one clock tick a parent still comes before its child.
+    return byStart === 0n ? Number(isParent(b.pid, a.pid)) - Number(isParent(a.pid, b.pid)) : Number(byStart);
+  });
+  return first === undefined ? null : seen({ identity: first, main: 'alive' });
+}
+
+function isParent(parent: number, child: number): boolean {
+  const stat = readStat(child);
+  return stat.kind === 'seen' && stat.value.parent === parent;
+}

@@ -1,0 +1,83 @@
+import { fileURLToPath } from 'node:url';
+import type { LaunchRequest } from '@idunn/authority';
+import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ManagerContract } from '@idunn/release';
+import { placePrivate } from '../../../system/files.ts';
+import { leaseFileOf } from '../../../system/user/lease-carriers.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+import { endpointSocketIn } from '../../activations/activation-directory.ts';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { ImagePrograms } from '../../supervisor/manager.ts';
+import type { ProcessFiles } from '../process-files.ts';
+import type { Ticket } from '../ticket.ts';
+import type { GateOrders } from './orders.ts';
+
+/** The launcher's file: source or built, as this one is. */
+const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './launcher.js';
+const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
+const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
+export const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
+const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
+
+/** A launcher is a small Node program, and stands under its program's limits. */
+const LEAST = { memoryBytes: 100_663_296, processes: 10 } as const;
+
+/** A launcher that is ready to be started, and what a ticket keeps of it. */
+export interface LauncherBirth {
+  readonly words: LaunchWords;
+  readonly gate: NonNullable<Ticket['gate']>;
+}
+
+/**
+ * Writes a launcher's orders. `wrapper` holds the program's limits, and holds them from the gate on only: they are
+ * measured for the program. The launcher runs where the program will, and the activation's id in its environment is all
+ * that the two have in common there.
+ */
+export async function orderLauncher(
+  request: LaunchRequest,
+  words: LaunchWords,
+  wrapper: readonly string[],
+  files: ProcessFiles,
+  runs: RunsAs | null,
+  inside?: ImagePrograms<ManagerContract>['inside'],
+): Promise<Outcome<LauncherBirth>> {
+  const { memoryBytes, processes } = request.launch.limits;
+  if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
+  if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
+  const state = request.start === 'gated' ? request.state : null;
+  if (request.start === 'gated' && state?.lease !== 'file')
+    throw new TypeError('a gated start has its lease in a file');
+  const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
+  const { manager } = request.launch;
+  const port = manager?.driver === 'container' ? manager.port : undefined;
+  const node = [...(inside?.node ?? ([process.execPath] as const)), ...NODE_WORDS] as const;
+  const orders: GateOrders = {
+    schema: 'idunn.gate-orders/v1',
+    activation: request.activation.activation,
+    stateId: state?.stateId ?? '',
+    socket: files.gate,
+    opened: files.opened,
+    lease: state === null ? null : leaseFileOf(state),
+    ...(inside === undefined ? {} : { log: inside.log }),
+    ...(port === undefined ? {} : { portRelay: [...node, PORT_RELAY, endpointSocketIn(files.directory), `${port}`] }),
+    argv: [program, ...args],
+    environment: words.environment,
+  };
+  await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
+  const argv = [...node, LAUNCHER, files.orders] as const;
+  const environment = { IDUNN_ACTIVATION: orders.activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
+  return ok({
+    words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },
+    gate: {
+      launcher: { argv: digestJson(argv), entry: LAUNCHER },
+      passing: wrapper.length === 0 ? null : digestJson(orders.argv),
+    },
+  });
+}
+
+const tooLittle = (limit: keyof typeof LEAST, least: number): Outcome<never> =>
+  refused(
+    refusal('limit-not-enforceable', `The limit ${limit} is below ${least}: the launcher of a gated start needs it.`, {
+      remedy: 'Raise it under [limits] in the binding, or take it out.',
+    }),
+  );

@@ -1,0 +1,38 @@
+import { join } from 'node:path';
+import { namesIn, removeEmpty, unlinkIfThere } from '../../../system/files.ts';
+import type { ProcessFiles } from '../process-files.ts';
+
+const TICKET = '.ticket.json';
+
+/** Below the activation's control group; each joined process has a group of its name in it. */
+export const JOINED = 'joined';
+
+export const joinedDirectory = ({ own }: ProcessFiles): string => join(own, JOINED);
+
+/** The activation's files, with the ticket, identity and fifos of one joined process in place of the main one's. */
+export function joinedFiles(files: ProcessFiles, name: string): ProcessFiles {
+  const stem = join(joinedDirectory(files), name);
+  return {
+    ...files,
+    ticket: `${stem}${TICKET}`,
+    process: `${stem}.process.json`,
+    alive: `${stem}.alive`,
+    output: `${stem}.output`,
+  };
+}
+
+export async function joinedNames(files: ProcessFiles): Promise<readonly string[]> {
+  const names = await namesIn(joinedDirectory(files));
+  return names.filter((name) => name.endsWith(TICKET)).map((name) => name.slice(0, -TICKET.length));
+}
+
+/** The ticket goes last: a repeat after a crash needs it to find the rest. */
+export async function removeJoined({ alive, output, process, ticket }: ProcessFiles): Promise<void> {
+  for (const file of [alive, output, process, ticket]) await unlinkIfThere(file);
+}
+
+export async function removeAllJoined(files: ProcessFiles): Promise<void> {
+  const directory = joinedDirectory(files);
+  for (const name of await namesIn(directory)) await unlinkIfThere(join(directory, name));
+  await removeEmpty(directory);
+}

@@ -1,0 +1,145 @@
+import { join } from 'node:path';
+import { PassThrough, pipeline, type Readable } from 'node:stream';
+import type { Exit } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import type { ManagerContract } from '@idunn/release';
+import { makeDirectory, makeFifo, placePrivate } from '../../../system/files.ts';
+import { makeGroup } from '../../../system/linux/control-group.ts';
+import { identify } from '../../../system/linux/identity.ts';
+import { legacyGroups, openFilesWords } from '../../../system/linux/limits.ts';
+import { userWords } from '../../../system/user/words.ts';
+import type { JoinStart, Pipes } from '../../supervisor/joining.ts';
+import type { FileDigests } from '../file-digests.ts';
+import { statusOf } from '../find.ts';
+import { ALIVE_DESCRIPTOR, giveBirth, whenExeced } from '../launch.ts';
+import { executed } from '../launched.ts';
+import type { ManagedSupervisor } from '../managed/supervisor.ts';
+import type { ProcessDriverOptions } from '../options.ts';
+import { openOutput } from '../output.ts';
+import type { ProcessFiles } from '../process-files.ts';
+import { notStartable } from '../program-file.ts';
+import { legacyName, type ProcessHost, ticketFor } from '../start.ts';
+import { readTicket, recordProcess, type Ticket } from '../ticket.ts';
+import { NSENTER } from '../writable/namespace.ts';
+import { namespaceFor } from '../writable/view.ts';
+import { JOINED, joinedDirectory, joinedFiles } from './joined-files.ts';
+
+export interface JoinSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly digests: FileDigests;
+  readonly managed: () => Promise<ManagedSupervisor>;
+  readonly isStopping: (activation: string) => boolean;
+}
+
+export interface Spawned {
+  readonly identity: ProcessIdentity;
+  /** `null` under a manager: it is no child of this daemon. */
+  readonly child: { readonly pipes: Pipes; readonly exit: Promise<Exit> } | null;
+}
+
+/** `exit`: it was over before it could be identified. */
+type Joined = Outcome<Spawned | { readonly exit: Exit }>;
+
+/** Spawns a process in a group below the activation's. `files` are the activation's own. */
+export async function spawnJoined(request: JoinStart, files: ProcessFiles, site: JoinSite): Promise<Joined> {
+  const { options, machine } = site;
+  const { activation } = request.activation;
+  const main = readTicket(files);
+  if (main === null || main === 'damaged' || main.target !== request.target) return closed(request, NOT_RUNNING);
+  if (main.manager !== undefined) return joinManaged(request, files, { ...main, manager: main.manager }, site);
+  if (main.controlGroup === null || machine.room === null) {
+    return refused(refusal('join-needs-control-group', `${request.target} runs without a control group.`));
+  }
+  const [program] = request.command.argv;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const { words, marks } = running.value;
+  const limit = openFilesWords(request.launch.limits, machine.prlimit);
+  if (!limit.ok) return limit;
+  const opened = await namespaceFor(request, main.runs ?? null, options);
+  if (!opened.ok) return opened;
+  using namespace = opened.value;
+  const unleased = await withoutLease(request, options);
+  if (unleased !== null) return closed(request, unleased);
+
+  const own = joinedFiles(files, request.name);
+  const group = { hierarchy: machine.room.hierarchy, path: join(main.controlGroup, JOINED, request.name) };
+  const ticket = { ...ticketFor(request, words, machine.from, group.path, null, null), ...marks };
+  await makeDirectory(joinedDirectory(files));
+  await placePrivate(own.ticket, `${JSON.stringify(ticket)}\n`);
+  await makeFifo(own.alive);
+  const { stdio } = request;
+  using output = stdio === undefined ? await openOutput(own, request.log, options) : { stdio, [Symbol.dispose]() {} };
+
+  // I1: nothing is awaited from this look to the spawn. A tree that was seen empty has no main process, and whoever
+  // looks at the tree later sees the new process in it.
+  if (statusOf(main, files, machine.from) !== 'running') return closed(request, NOT_RUNNING);
+  if (site.isStopping(activation)) return closed(request, 'it is being stopped');
+  makeGroup(group.hierarchy, group.path);
+  const become = userWords(main.runs ?? null);
+  const born = await giveBirth({
+    words,
+    files: own,
+    stdio: output.stdio,
+    groups: [group, ...legacyGroups(machine.hierarchies, legacyName(options.fleet, activation))],
+    wrapper: [...limit.value, ...become],
+    namespace,
+    aliveAt: ALIVE_DESCRIPTOR,
+  });
+  if (!born.ok) return born;
+  const child = born.value;
+  const exit = new Promise<Exit>((resolve) => void child.once('exit', (code, signal) => resolve({ code, signal })));
+  const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
+  const identity = identify(child.pid, group.path, machine.from);
+  if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
+  const wrappers = [namespace === null ? [] : [NSENTER], limit.value, become];
+  await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, wrappers, options.timers)]);
+  return ok({ identity: identity.value, child: { pipes, exit } });
+}
+
+/** Through the manager of the main process: a child of the daemon would stand outside its confinement. */
+async function joinManaged(
+  request: JoinStart,
+  files: ProcessFiles,
+  main: Ticket & { readonly manager: ManagerContract },
+  site: JoinSite,
+): Promise<Joined> {
+  const { from } = site.machine;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const unleased = await withoutLease(request, site.options);
+  if (unleased !== null) return closed(request, unleased);
+  const { words, marks } = running.value;
+  const ticket = { ...ticketFor(request, words, from, null, null, null), ...marks, manager: main.manager };
+  const started = await (await site.managed()).joins.start(request, words, ticket, main.runs, async () => {
+    await makeDirectory(joinedDirectory(files));
+    await placePrivate(joinedFiles(files, request.name).ticket, `${JSON.stringify(ticket)}\n`);
+    // I1: whoever sees the main process gone after this look also sees the ticket.
+    if (statusOf(main, files, from) !== 'running') return closed(request, NOT_RUNNING);
+    return site.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');
+  });
+  if (!started.ok) return started;
+  return ok('exit' in started.value ? started.value : { ...started.value, child: null });
+}
+
+/** Node discards the unread output of a child that exits. */
+export const held = (output: Readable | null): Readable | null =>
+  output === null ? null : pipeline(output, new PassThrough(), () => {});
+
+/** Why the activation may not write; `null` if it may. A joined process never compares the row itself. */
+async function withoutLease({ state, activation }: JoinStart, { lease }: ProcessDriverOptions): Promise<string | null> {
+  if (state === null) return null;
+  if (lease === undefined) throw new TypeError('this driver was made without a lease');
+  const rows = await lease.read(state);
+  if (rows.kind === 'unknown') return `its lease row cannot be read: ${rows.because}`;
+  const holders = rows.kind === 'seen' ? Object.values(rows.value).map((row) => row.activation) : [];
+  const holds = holders.length > 0 && holders.every((holder) => holder === activation.activation);
+  return holds ? null : 'it does not hold the lease';
+}
+
+const NOT_RUNNING = 'its main process does not run';
+
+const closed = ({ name, activation }: JoinStart, because: string): Outcome<never> =>
+  refused(refusal('join-closed', `${name} cannot start in ${activation.activation}: ${because}.`));

@@ -1,0 +1,67 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { absent, digestJson, type Evidence, pause, seen, type Timers, unknown } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import type { ManagerContract } from '@idunn/release';
+import { isErrno, messageOf } from '../../../system/errors.ts';
+import { type Hierarchy, members, ownGroup } from '../../../system/linux/control-group.ts';
+import { identify, type Standpoint, vital } from '../../../system/linux/identity.ts';
+import { readArgv, readStat } from '../../../system/linux/proc.ts';
+import { speaksForItself } from '../../activations/activation-directory.ts';
+import type { ManagedProcess } from '../../supervisor/manager.ts';
+import type { ProcessFiles } from '../process-files.ts';
+import type { Ticket } from '../ticket.ts';
+
+/** Looks at a process that passes through a wrapper: so often, in milliseconds, and so many times. */
+const LOOK_MS = 2;
+const LOOKS = 2_500;
+
+export interface IdentitySite {
+  readonly from: Standpoint;
+  readonly unified: Hierarchy | null;
+  readonly timers: Timers;
+}
+
+/** The identity of what a manager started, from /proc. Its `controlGroup` is `null` where it has none of its own. */
+export async function identifyManaged(
+  { pid, run, unit }: ManagedProcess,
+  { ticket, files, contract: { driver } }: { ticket: Ticket; files: ProcessFiles; contract: ManagerContract },
+  { from, unified, timers }: IdentitySite,
+): Promise<Evidence<ProcessIdentity>> {
+  const found = identify(pid, null, from);
+  if (found.kind !== 'seen') return found;
+  try {
+    for (let left = LOOKS; left > 0 && isWrapper(await readArgv(pid), ticket); left -= 1) {
+      if (vital(found.value, from).kind === 'absent') return absent;
+      await pause(timers, LOOK_MS);
+    }
+    const controlGroup = unified === null ? null : exclusiveGroup(found.value, unified);
+    const inner = Number(/^NSpid:.*\s(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid);
+    const alive = vital(found.value, from);
+    if (alive.kind !== 'seen') return alive;
+    const reported = inner !== pid && speaksForItself(files) ? { inner } : {};
+    return seen({ ...found.value, controlGroup, manager: { driver, unit, run }, ...reported });
+  } catch (error) {
+    return isErrno(error, 'ENOENT', 'ESRCH') ? absent : unknown(messageOf(error));
+  }
+}
+
+/** Such as `setpriv … -- PROGRAM`. In the middle of an exec a process has no words at all. */
+function isWrapper(words: readonly string[], { argv, gate }: Ticket): boolean {
+  const launched = gate?.launcher.argv ?? argv;
+  return words.length === 0 || words.some((_, at) => at > 0 && digestJson(words.slice(at)) === launched);
+}
+
+/** Stopping kills the whole group. So one that holds an older process, such as the manager, is not the program's. */
+function exclusiveGroup({ pid, startTime }: ProcessIdentity, unified: Hierarchy): string | null {
+  const group = ownGroup(unified, readFileSync(`/proc/${pid}/cgroup`, 'utf8'));
+  if (group === null || group === '/' || group.startsWith('/..')) return null;
+  const inside = members(join(unified.mount, group));
+  const own = readStat(pid);
+  const isOlder = (other: number): boolean => {
+    const stat = readStat(other);
+    return stat.kind === 'seen' && BigInt(stat.value.startTime) < BigInt(startTime);
+  };
+  const holdsParent = own.kind === 'seen' && inside.includes(own.value.parent);
+  return inside.includes(pid) && !holdsParent && !inside.some(isOlder) ? group : null;
+}

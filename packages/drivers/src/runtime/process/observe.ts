@@ -1,0 +1,96 @@
+import { readlink, stat } from 'node:fs/promises';
+import type { ProcessHandle } from '@idunn/authority';
+import { absent, type Digest, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
+import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
+import { messageOf } from '../../system/errors.ts';
+import { type Standpoint, vital } from '../../system/linux/identity.ts';
+import type { FileDigests } from './file-digests.ts';
+import { gateStateOf } from './gate/standing.ts';
+import { asLaunched } from './launched.ts';
+import type { ProcessFiles } from './process-files.ts';
+import { readTicket, type Ticket } from './ticket.ts';
+
+/** What `env`, `nice` and their like stay at most on the way from a start script to its program, in milliseconds. */
+const PASSING_MS = 100;
+
+interface ObservationSite {
+  readonly files: ProcessFiles;
+  readonly digests: FileDigests;
+  readonly from: Standpoint;
+  readonly timers: Timers;
+}
+
+/** What runs under a handle (I2); `absent` when exactly this process is gone. */
+export async function observeProcess(
+  handle: ProcessHandle,
+  release: Digest,
+  site: ObservationSite,
+): Promise<Evidence<ObservedRuntime<ProcessIdentity>>> {
+  const living = vital(handle.identity, site.from);
+  if (living.kind !== 'seen') return living;
+  const ticket = readTicket(site.files);
+  if (ticket === null || ticket === 'damaged') return unknown(`the ticket of ${handle.activation} cannot be read`);
+  if (ticket.release !== release) return unknown(`it was started from release ${ticket.release}`);
+  const observed = await look(handle, ticket, site);
+  if (ticket.becomes === undefined || observed.kind !== 'seen') return observed;
+  const { argv, gate } = observed.value;
+  if (argv === ticket.argv || gate !== undefined) return observed;
+  // Another program that stays is told; one that a start script passes through is not.
+  await new Promise<void>((resolve) => void site.timers.after(PASSING_MS, resolve));
+  const again = await look(handle, ticket, site);
+  return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
+    ? unknown('its start script is on the way to its program')
+    : again;
+}
+
+/**
+ * Identity first and last, in between the bytes that execute, argv and the packaged entry, or those of the launcher
+ * that stands at its gate.
+ */
+async function look(
+  { identity }: ProcessHandle,
+  ticket: Ticket,
+  { files, digests, from }: ObservationSite,
+): Promise<Evidence<ObservedRuntime<ProcessIdentity>>> {
+  try {
+    const executablePath = `/proc/${identity.pid}/exe`;
+    const before = await gateStateOf(identity.pid, ticket, files);
+    if (before.kind !== 'seen') return before;
+    const { standing, words } = before.value;
+    if (standing === 'program' && ticket.image !== undefined) {
+      // An image's entrypoint may become any program of it. The manager tells if the container is another.
+      const alive = vital(identity, from);
+      return alive.kind === 'seen'
+        ? seen({ identity, entry: null, executable: ticket.image, argv: ticket.argv })
+        : alive;
+    }
+    const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
+    const [executable, entry] = await Promise.all([
+      digests.of(executablePath),
+      // A manager may give it other mounts than the daemon has.
+      entryPath === null ? null : digests.of(`${ticket.manager ? `/proc/${identity.pid}/root` : ''}${entryPath}`),
+    ]);
+    const still = await stat(executablePath, { bigint: true });
+    if (String(still.dev) !== executable.device || String(still.ino) !== executable.inode) {
+      return unknown('it became another program while it was observed');
+    }
+    const runs =
+      standing === 'waiting'
+        ? { executable: executable.digest, argv: digestJson(words), gate: standing }
+        : asLaunched(
+            { executable: executable.digest, words, cwd: await readlink(`/proc/${identity.pid}/cwd`) },
+            ticket,
+          );
+    if (runs === 'becoming') return unknown('its start script has not ended in exec yet');
+    // A launcher and its program may share one executable: whose it was is told by an argv that stayed.
+    const after = await gateStateOf(identity.pid, ticket, files);
+    if (after.kind !== 'seen') return after;
+    if (digestJson(after.value.words) !== digestJson(words))
+      return unknown('it became another program while it was observed');
+    const alive = vital(identity, from);
+    return alive.kind === 'seen' ? seen({ identity, entry, ...runs }) : alive;
+  } catch (error) {
+    // What cannot be read of a dead process is no fault.
+    return vital(identity, from).kind === 'absent' ? absent : unknown(messageOf(error));
+  }
+}

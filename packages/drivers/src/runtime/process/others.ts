@@ -1,0 +1,62 @@
+import { join } from 'node:path';
+import type { Timers } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import { type Hierarchy, members } from '../../system/linux/control-group.ts';
+import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
+import { processIds, readStat } from '../../system/linux/proc.ts';
+
+/** What came of processes that should not be. */
+export interface OthersEnded {
+  /** Seen gone after our signal. */
+  readonly ended: readonly ProcessIdentity[];
+  /** Still there, or not to be judged. */
+  readonly left: readonly ProcessIdentity[];
+}
+
+/** Between two looks at processes that were killed. */
+const LOOK_MS = 2;
+
+/** Kills exactly these processes and answers what was then seen of each; looked at for at least `killMs`. */
+export async function endAll(
+  identities: readonly ProcessIdentity[],
+  { from, timers, killMs }: { readonly from: Standpoint; readonly timers: Timers; readonly killMs: number },
+): Promise<OthersEnded> {
+  const living = identities.filter((identity) => vital(identity, from).kind !== 'absent');
+  if (living.length === 0) return { ended: [], left: [] };
+  for (const identity of living) signal(identity, 'SIGKILL', from);
+  const remaining = (): readonly ProcessIdentity[] =>
+    living.filter((identity) => vital(identity, from).kind !== 'absent');
+  for (let waitedMs = 0; waitedMs < killMs && remaining().length > 0; waitedMs += LOOK_MS) {
+    await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+  }
+  const left = remaining();
+  return { ended: living.filter((identity) => !left.includes(identity)), left };
+}
+
+/** Whether a process belongs to the tree of another: by its control group, or where it has none by its parents. */
+export function insideTree(identity: ProcessIdentity, unified: Hierarchy | null): (pid: number) => boolean {
+  if (identity.controlGroup === null || unified === null) return (pid) => descendsFrom(pid, identity.pid);
+  const inside = new Set(members(join(unified.mount, identity.controlGroup)));
+  return (pid) => inside.has(pid);
+}
+
+/** Who lives below a process; nobody once it is gone. */
+export function descendants(identity: ProcessIdentity, from: Standpoint): readonly ProcessIdentity[] {
+  const { pid: ancestor } = identity;
+  const below = processIds().filter((pid) => pid !== ancestor && descendsFrom(pid, ancestor));
+  if (vital(identity, from).kind !== 'seen') return [];
+  return below.flatMap((pid) => {
+    const found = identify(pid, null, from);
+    return found.kind === 'seen' ? [found.value] : [];
+  });
+}
+
+function descendsFrom(pid: number, ancestor: number): boolean {
+  for (let at = pid; at > 1; ) {
+    if (at === ancestor) return true;
+    const stat = readStat(at);
+    if (stat.kind !== 'seen') return false;
+    at = stat.value.parent;
+  }
+  return false;
+}

@@ -1,0 +1,23 @@
+import { existsSync, realpathSync } from 'node:fs';
+import type { RehearsalRequest } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { namesPath, wayToState } from '@idunn/release';
+import type { SecretValue } from '../../../system/secrets/records.ts';
+import { unavailable } from '../writable/namespace.ts';
+
+/** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
+export function keptToCopy(
+  { target, launch, state }: Pick<RehearsalRequest, 'target' | 'launch' | 'state'>,
+  secrets: readonly SecretValue[],
+  unconfined: string,
+): Outcome<'kept'> {
+  if (launch.writable !== undefined) return unavailable(unconfined);
+  const roots = [state.root, ...(existsSync(state.root) ? [realpathSync(state.root)] : [])];
+  const ways = roots.map((root) => wayToState(launch, { ...state, root }));
+  const naming = secrets.find(({ bytes }) => roots.some((root) => namesPath(bytes.toString(), root)));
+  const way =
+    ways.find((found) => found !== null) ?? (naming === undefined ? null : `the secret ${naming.name} holds its path`);
+  if (way === null) return ok('kept');
+  const reason = `${target} was not tried: it would reach its live state, because ${way}. ${unconfined}`;
+  return refused(refusal('rehearsal-exposed', reason));
+}

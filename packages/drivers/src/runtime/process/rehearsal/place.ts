@@ -1,0 +1,68 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
+import { namesIn } from '../../../system/files.ts';
+import { isSegment } from '../../activations/activation-directory.ts';
+import { type ProcessFiles, processFiles } from '../process-files.ts';
+
+const PREFIX = 'rehearsal-';
+
+/** Everything that one rehearsal makes on disk. */
+export interface RehearsalPaths {
+  /** The id that its processes carry; names its directory and its activation directory. */
+  readonly id: string;
+  readonly directory: string;
+  readonly copy: string;
+  readonly log: string;
+  readonly files: ProcessFiles;
+  /** The manager's contract, from before a container of the rehearsal is made. */
+  readonly contract: string;
+  /** Written by the rehearser. */
+  readonly result: string;
+}
+
+/** Where rehearsals are made: the directory of each is there before anything else of it is, and goes last. */
+export class RehearsalDirectories {
+  readonly #directory: string;
+  readonly #runtime: string;
+  readonly #copies: string;
+
+  constructor(directory: string, runtime: string, copies: string = directory) {
+    this.#copies = copies;
+    this.#directory = directory;
+    this.#runtime = runtime;
+  }
+
+  of(name: string): RehearsalPaths {
+    const id = `${PREFIX}${name}`;
+    const directory = join(this.#directory, id);
+    const files = processFiles(this.#runtime, id);
+    const result = join(files.own, 'result.json');
+    return {
+      id,
+      directory,
+      copy: join(this.#copies, id, 'state'),
+      log: join(directory, 'program.log'),
+      files,
+      result,
+      contract: join(directory, 'contract.json'),
+    };
+  }
+
+  async begin({ directory }: RehearsalPaths): Promise<void> {
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+  }
+
+  /** Every place that was begun and not ended. */
+  async all(): Promise<readonly RehearsalPaths[]> {
+    const names = await namesIn(this.#directory);
+    return names
+      .filter((name) => name.startsWith(PREFIX) && isSegment(name))
+      .map((name) => this.of(name.slice(PREFIX.length)));
+  }
+}
+
+/** Removes all that a rehearsal made. Only when none of its processes is left. */
+export async function removePlace({ directory, copy, files }: RehearsalPaths): Promise<void> {
+  for (const path of [files.directory, files.own, dirname(copy), directory]) await removeTree(path);
+}

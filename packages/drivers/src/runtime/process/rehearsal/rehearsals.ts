@@ -1,0 +1,239 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync, realpathSync } from 'node:fs';
+import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
+import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { longestSettleMs } from '@idunn/release';
+import { makeCopy } from '../../../state/copy/make-copy.ts';
+import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { gatherSecrets } from '../../../system/secrets/gather.ts';
+import type { SecretValue } from '../../../system/secrets/records.ts';
+import { prepareStart } from '../../activations/driver.ts';
+import { redactorFor, tailOf } from '../../activations/log-file.ts';
+import { LogKeeper } from '../../activations/log-keeper.ts';
+import type { Ports } from '../../activations/ports.ts';
+import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
+import { carriersOf } from '../carriers.ts';
+import { findProcess } from '../find.ts';
+import type { ProcessDriverOptions } from '../options.ts';
+import { endAll } from '../others.ts';
+import { closeOutput } from '../output.ts';
+import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '../start.ts';
+import { stopTree } from '../stop.ts';
+import { removeScratch } from '../writable/scratch.ts';
+import { keptToCopy } from './exposure.ts';
+import { type ProgramView, strayWarning, withDatabaseHint } from './outside-stores.ts';
+import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
+import { readResult } from './result.ts';
+import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
+import { stage } from './stage.ts';
+
+/** How long the rehearser itself may take to begin and to end, in milliseconds. */
+const REHEARSER_MS = 20_000;
+/** How long a process that SIGKILL was sent to may take to be seen gone, in milliseconds. */
+const KILL_MS = 5_000;
+/** Last lines of the program's log in a refusal. */
+const LAST_LINES = 20;
+
+export interface RehearsalSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly ports: () => Ports;
+}
+
+/** Runs programs on copies of their state, and leaves nothing of it. */
+export class Rehearsals {
+  readonly logs: LogKeeper;
+  readonly #site: RehearsalSite;
+  readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
+  readonly #places: RehearsalDirectories;
+  /** Ids of this daemon's own; any other place was left by one that died. */
+  readonly #running = new Set<string>();
+  readonly #findSandbox: FindSandbox;
+
+  constructor(site: RehearsalSite, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
+    this.#site = site;
+    this.logs = new LogKeeper(site.options.timers, site.options.logLookMs);
+    this.#rehearsal = rehearsal;
+    this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
+    this.#places = new RehearsalDirectories(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
+  }
+
+  async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
+    await this.sweep();
+    const place = this.#places.of(randomUUID());
+    this.#running.add(place.id);
+    try {
+      await this.#places.begin(place);
+      const outcome = await this.#onCopy(request, place, signal);
+      const left = await this.#end(place);
+      return left === null || !outcome.ok ? outcome : failed(request, left);
+    } finally {
+      this.#running.delete(place.id);
+    }
+  }
+
+  /** Ends what a crash left of rehearsals: processes first, then their copies (I6). Answers what cannot be ended. */
+  async sweep(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const place of await this.#places.all()) {
+      const why = this.#running.has(place.id) ? null : await this.#end(place);
+      if (why !== null) left.push(why);
+    }
+    return left;
+  }
+
+  async #onCopy(
+    request: RehearsalRequest,
+    place: RehearsalPaths,
+    signal: AbortSignal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const { target, rehearsal } = request;
+    const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
+    // Only a container confines its own rehearsal. Under any other manager it is never without the sandbox.
+    if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
+    if (sandbox.ok && sandbox.value !== null && !existsSync(request.state.root)) {
+      return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
+    }
+    const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
+    if (!secrets.ok) return secrets;
+    const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
+    if (!kept.ok) return kept;
+    const { timers } = this.#site.options;
+    const state = { ...request.state, root: request.copyOf ?? request.state.root };
+    const wanted = { state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
+    const copied = await makeCopy(wanted, place.copy, { activation: place.id, timers, signal });
+    if (signal.aborted) return failed(request, WITHDRAWN);
+    const named = `The state of ${target}`;
+    switch (copied.kind) {
+      case 'too-large': {
+        const why = `${named} has ${copied.bytes} bytes or more; a copy may have ${rehearsal.copyLimitBytes}.`;
+        return refused(refusal('rehearsal-too-large', why));
+      }
+      case 'no-space': {
+        const why = `${named} has ${copied.bytes} bytes; ${copied.freeBytes} are free where it would be copied.`;
+        return refused(refusal('rehearsal-no-space', why));
+      }
+      case 'denied':
+      case 'failed':
+        return failed(request, `its state could not be copied: ${copied.because}`);
+      case 'copied':
+        return this.#play(request, place, sandbox.ok ? sandbox.value : null, secrets.value, signal);
+    }
+  }
+
+  async #play(
+    request: RehearsalRequest,
+    place: RehearsalPaths,
+    sandbox: string | null,
+    secrets: readonly SecretValue[],
+    signal: AbortSignal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const { options, machine, ports } = this.#site;
+    const port = await ports().promise(place.id, request.launch.endpoint, []);
+    if (!port.ok) return port;
+    const staged = await stage({
+      request:
+        sandbox === null
+          ? request
+          : { ...request, state: { ...request.state, root: realpathSync(request.state.root) } },
+      place,
+      port: port.value,
+      secrets,
+      sandbox,
+      rehearser: this.#rehearsal.rehearser,
+      prlimit: machine.prlimit,
+      options,
+      artifactFile: (artifact, path) => options.artifactFile(request.release, artifact, path),
+    });
+    if (!staged.ok) return staged;
+    const { launch, dress, seen: view } = staged.value;
+    const start = await prepareStart(options, launch, place.log);
+    if (!start.ok) return start;
+    if (launch.launch.program.kind === 'image') {
+      const { rehearseImage } = await import('./image.ts');
+      const site = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
+      const ended = await rehearseImage(start.value, staged.value.looking, site);
+      if (signal.aborted) return failed(request, WITHDRAWN);
+      return ended.ok ? this.#verdict(request, { ...place, result: ended.value }, view) : ended;
+    }
+    const over = Promise.withResolvers<void>();
+    const finish = (): void => over.resolve();
+    const settleMs = longestSettleMs(request.launch.companions);
+    const withdraw = options.timers.after(request.rehearsal.timeoutMs + settleMs + REHEARSER_MS, finish);
+    signal.addEventListener('abort', finish, { once: true });
+    try {
+      const started = await startProgram(start.value, { options, machine, files: place.files, dress, onExit: finish });
+      if (!started.ok) return started;
+      this.logs.keep(place.log, start.value.logLimits);
+      if (!signal.aborted) await over.promise;
+      return signal.aborted ? failed(request, WITHDRAWN) : await this.#verdict(request, place, view);
+    } finally {
+      withdraw();
+      signal.removeEventListener('abort', finish);
+      this.logs.drop(place.log);
+    }
+  }
+
+  /** What the rehearser said, with what the program said last: secrets never among it. */
+  async #verdict(request: RehearsalRequest, place: RehearsalPaths, view: ProgramView): Promise<Outcome<RehearsalPass>> {
+    const result = await readResult(place.result);
+    if (result?.passed === true && result.databases.length === 0) return ok('passed');
+    if (result?.passed !== true) await closeOutput(place.files, this.#site.options.timers);
+    const redactor = await redactorFor(place.files.keptSecrets);
+    const lastLines = await tailOf(place.log, LAST_LINES, redactor);
+    const clean = (text: string): string =>
+      Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, view)));
+    if (result?.passed === true) return ok({ warnings });
+    const probe = result && {
+      said: clean(result.said),
+      status: result.status,
+      body: result.body && clean(result.body),
+    };
+    const detail = {
+      ...(probe && { probe }),
+      lastLines: [...lastLines],
+      ...(warnings.length > 0 && { warnings: warnings.join('\n') }),
+    };
+    const why = failure(request, probe?.said ?? 'it ended without a verdict', detail);
+    const { logs } = this.#site.options.roots;
+    const text = await wholeLog(place.log, redactor);
+    return refused(
+      await withKeptLog(withDatabaseHint(why, text), { logs, target: request.target, part: 'rehearsal', text }),
+    );
+  }
+
+  /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
+  async #end(place: RehearsalPaths): Promise<string | null> {
+    const { options, machine, ports } = this.#site;
+    const { from } = machine;
+    const { killMs = KILL_MS, timers, fleet } = options;
+    const { id, files } = place;
+    const kept = existsSync(place.contract) ? await (await import('./image.ts')).removeContainer(place, options) : null;
+    if (kept?.ok === false) return `rehearsal ${id} cannot be ended: ${kept.refusal.reason}`;
+    const group = groupOf(machine, id);
+    const unified = machine.room?.hierarchy ?? null;
+    const found = await findProcess({ activation: id, files, from, unified, expectedGroup: group });
+    if (found.kind === 'seen') {
+      const handle = handleOf('rehearsal', id, found.value.identity, files);
+      const site = { from, timers, unified, fifo: files.alive, singleProcess: false, killMs };
+      const stopped = await stopTree(handle, 0, site);
+      if (stopped.kind === 'unknown') return `rehearsal ${id} cannot be ended: ${stopped.because}`;
+    }
+    const { left } = await endAll(await carriersOf(id, from), { from, timers, killMs });
+    if (left.length > 0) return `rehearsal ${id} cannot be ended: process ${left.map(({ pid }) => pid).join(', ')}`;
+    clearGroups(id, machine, group, fleet);
+    await closeOutput(files, timers);
+    await removeScratch(options.roots, id);
+    await removePlace(place);
+    ports().forget(id);
+    return null;
+  }
+}
+
+const WITHDRAWN = 'it was withdrawn';
+
+const failure = ({ target }: RehearsalRequest, because: string, detail?: Json): Refusal =>
+  refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
+
+const failed = (request: RehearsalRequest, because: string): Outcome<never> => refused(failure(request, because));

@@ -1,0 +1,235 @@
+import { join } from 'node:path';
+import type { ProcessHandle } from '@idunn/authority';
+import { digestJson, type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { LaunchContract } from '@idunn/release';
+import { type Hierarchy, makeGroup, removeGroup } from '../../system/linux/control-group.ts';
+import { identify, type Standpoint } from '../../system/linux/identity.ts';
+import { dropLimits, holdLimits, type LimitPlan } from '../../system/linux/limits.ts';
+import { ownerOf } from '../../system/user/give.ts';
+import { type RunsAs, userWords } from '../../system/user/words.ts';
+import { isSegment } from '../activations/activation-directory.ts';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import type { StartRequest } from '../supervisor/port.ts';
+import type { FileDigests } from './file-digests.ts';
+import { type FoundProcess, findProcess } from './find.ts';
+import { type LauncherBirth, orderLauncher } from './gate/launcher-birth.ts';
+import { whenGateStateKnown } from './gate/open-gate.ts';
+import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExeced } from './launch.ts';
+import { executed } from './launched.ts';
+import type { ProcessDriverOptions } from './options.ts';
+import { openOutput } from './output.ts';
+import { type ProcessFiles } from './process-files.ts';
+import { notStartable } from './program-file.ts';
+import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts';
+import { NSENTER } from './writable/namespace.ts';
+import { namespaceFor } from './writable/view.ts';
+
+/** What this machine offers, found once. */
+export interface ProcessHost {
+  readonly from: Standpoint;
+  readonly hierarchies: readonly Hierarchy[];
+  /** Where the fleet's groups are made; `null` where none can be. */
+  readonly room: { readonly hierarchy: Hierarchy; readonly path: string } | null;
+  readonly prlimit: string | null;
+}
+
+/** What the process driver shares with others that start programs. */
+export interface ProcessSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly digests: FileDigests;
+}
+
+export interface StartSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly files: ProcessFiles;
+  /** Absent where nobody will observe what runs. */
+  readonly digests?: FileDigests;
+  /** Puts another program in front of the launch contract's own. */
+  readonly dress?: (words: LaunchWords) => Promise<LaunchWords>;
+  /** The child of this daemon ended; its identity decides what that means. */
+  readonly onExit: (code: number | null, signal: string | null) => void;
+}
+
+/** Starts the program of an activation once, ever: an earlier start is found and returned (I1, I6). */
+export async function startProgram(request: StartRequest, site: StartSite): Promise<Outcome<ProcessHandle>> {
+  const { activation } = request.activation;
+  const { files, machine } = site;
+  const expectedGroup = groupOf(machine, activation);
+  const unified = machine.room?.hierarchy ?? null;
+  const earlier = await findProcess({ activation, files, from: machine.from, unified, expectedGroup });
+  return earlierStart(request, earlier, files) ?? startFirst(request, site, expectedGroup);
+}
+
+/** What a repeated start answers; `null` if it is the first. */
+export function earlierStart(
+  request: StartRequest,
+  earlier: Evidence<FoundProcess>,
+  files: ProcessFiles,
+): Outcome<ProcessHandle> | null {
+  const { activation } = request.activation;
+  if (earlier.kind === 'seen' && earlier.value.main === 'alive') {
+    return ok(handleOf(request.target, activation, earlier.value.identity, files));
+  }
+  if (earlier.kind === 'unknown') {
+    return refused(refusal('activation-start-unknown', `Activation ${activation}: ${earlier.because}.`));
+  }
+  return earlier.kind === 'seen' || readTicket(files) !== null ? spent(activation) : null;
+}
+
+async function startFirst(
+  request: StartRequest,
+  site: StartSite,
+  group: string | null,
+): Promise<Outcome<ProcessHandle>> {
+  const { files, machine, options } = site;
+  const { activation } = request.activation;
+  const [program] = request.command.argv;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const { words, marks } = running.value;
+  const runs = await runsAs(request, files);
+  // A rehearsal has the writable paths in its sandbox.
+  const opened = site.dress === undefined ? await namespaceFor(request, runs, options) : ok(null);
+  if (!opened.ok) return opened;
+  using namespace = opened.value;
+  const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
+  if (!prepared.ok) return prepared;
+  const { groups, wrapper } = prepared.value;
+  const become = userWords(runs);
+  const ordered = request.start === 'gated' ? await orderLauncher(request, words, wrapper, files, runs) : ok(null);
+  if (!ordered.ok) {
+    clearGroups(activation, machine, group, options.fleet);
+    return ordered;
+  }
+  const launcher = ordered.value;
+  const ticket = { ...ticketFor(request, words, machine.from, group, launcher, runs), ...marks };
+  if (!(await takeTicket(files, ticket))) return spent(activation);
+  using output = await openOutput(files, request.log, options);
+  const birth: Birth = {
+    files,
+    stdio: output.stdio,
+    groups,
+    namespace,
+    ...(launcher === null
+      ? site.dress === undefined
+        ? { words, wrapper: [...wrapper, ...become], aliveAt: ALIVE_DESCRIPTOR }
+        : { words: await site.dress(words), wrapper, aliveAt: ALIVE_DESCRIPTOR }
+      : { words: launcher.words, wrapper: become, aliveAt: ALIVE_PAST_LAUNCHER }),
+  };
+  const child = await giveBirth(birth);
+  if (!child.ok) {
+    clearGroups(activation, machine, group, options.fleet);
+    return child;
+  }
+  const identity = identify(child.value.pid, group, machine.from);
+  child.value.on('exit', site.onExit);
+  if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
+  const handle: ProcessHandle = {
+    version: 1,
+    driver: 'process',
+    target: request.target,
+    activation,
+    identity: identity.value,
+    argv: ticket.argv,
+  };
+  const { timers } = options;
+  await Promise.all([
+    recordProcess(files, identity.value),
+    // A launcher that ends on the way to its gate is as dead as any other: its death is what is told.
+    launcher === null
+      ? whenExeced(child.value.pid, [namespace === null ? [] : [NSENTER], wrapper, become], timers)
+      : whenGateStateKnown(handle, { files, from: machine.from, timers }),
+  ]);
+  return ok(handle);
+}
+
+/** Makes the activation's groups and sets its limits; on a refusal nothing of them is left. */
+export function prepareGroups(
+  launch: LaunchContract,
+  activation: string,
+  machine: ProcessHost,
+  group: string | null,
+  fleet: string,
+): Outcome<LimitPlan> {
+  if (!isSegment(activation)) throw new TypeError('an activation id is one plain path segment');
+  const unified = machine.room === null || group === null ? null : { hierarchy: machine.room.hierarchy, path: group };
+  if (unified !== null) makeGroup(unified.hierarchy, unified.path);
+  const held = holdLimits(launch.limits, {
+    hierarchies: machine.hierarchies,
+    group: unified,
+    name: legacyName(fleet, activation),
+    prlimit: machine.prlimit,
+  });
+  if (!held.ok) clearGroups(activation, machine, group, fleet);
+  return held.ok && unified !== null ? ok({ ...held.value, groups: [unified, ...held.value.groups] }) : held;
+}
+
+/** Removes the groups of an activation that are empty. */
+export function clearGroups(activation: string, machine: ProcessHost, group: string | null, fleet: string): void {
+  if (machine.room !== null && group !== null) removeGroup(join(machine.room.hierarchy.mount, group));
+  dropLimits({ hierarchies: machine.hierarchies, name: legacyName(fleet, activation) });
+}
+
+/** Where an activation's group would be; `null` where none can be made. */
+export const groupOf = ({ room }: ProcessHost, activation: string): string | null =>
+  room === null ? null : join(room.path, activation);
+
+export const legacyName = (fleet: string, activation: string): string => join(`idunn-${fleet}`, activation);
+
+export function ticketFor(
+  request: StartRequest,
+  words: LaunchWords,
+  from: Standpoint,
+  group: string | null,
+  launcher: LauncherBirth | null,
+  runs: RunsAs | null,
+): Ticket {
+  const { launch, state } = request;
+  return {
+    schema: 'idunn.process-ticket/v1',
+    activation: request.activation.activation,
+    target: request.target,
+    release: request.release,
+    ...from,
+    controlGroup: group,
+    singleProcess: launch.singleProcess,
+    ...(launch.endpoint?.socket === true ? { socket: true } : {}),
+    argv: digestJson(words.argv),
+    argvBytes: words.argv.reduce((bytes, word) => bytes + Buffer.byteLength(word) + 1, 0),
+    entry: words.entry,
+    log: request.logLimits,
+    ...(launcher === null ? {} : { gate: launcher.gate }),
+    ...(runs === null ? {} : { runs, alone: isAlone(request), ...(state === null ? {} : { state }) }),
+  };
+}
+
+/** Two users take turns; what waits at a gate runs when the one before it is gone. */
+const isAlone = ({ launch, start }: StartRequest): boolean => launch.identity?.users.length === 2 || start === 'gated';
+
+/** The user that the mint chose is whose the activation's directory is. */
+export async function runsAs({ launch, state }: StartRequest, files: ProcessFiles): Promise<RunsAs | null> {
+  const { identity } = launch;
+  if (identity === undefined) return null;
+  const uid = await ownerOf(files.directory);
+  if (uid === null || !identity.users.some((user) => user.uid === uid)) {
+    throw new Error(`${files.directory} belongs to user ${uid}, whom the plan does not name`);
+  }
+  return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null };
+}
+
+/** The handle of a process that was found again. */
+export function handleOf(
+  target: string,
+  activation: string,
+  identity: ProcessHandle['identity'],
+  files: ProcessFiles,
+): ProcessHandle {
+  const ticket = readTicket(files);
+  const argv = ticket === null || ticket === 'damaged' ? {} : { argv: ticket.argv };
+  return { version: 1, driver: 'process', target, activation, identity, ...argv };
+}
+
+export const spent = (activation: string): Outcome<never> =>
+  refused(refusal('activation-spent', `The program of activation ${activation} was started before and has ended.`));

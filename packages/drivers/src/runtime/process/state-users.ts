@@ -1,0 +1,53 @@
+import { type Evidence, type Outcome, ok } from '@idunn/kernel';
+import { StateAccess, type StateUser } from '../../system/user/keeper.ts';
+import type { SeparateUsers, StartRequest } from '../supervisor/port.ts';
+import type { ProcessDriverOptions } from './options.ts';
+import { processFiles } from './process-files.ts';
+import { runsAs } from './start.ts';
+import type { Ticket } from './ticket.ts';
+
+interface StateUsers extends Pick<SeparateUsers, 'openState' | 'runsAs'> {
+  /** Nobody may write a state before its grant, not even the operator's own files in it (I1). */
+  readonly settleState: (request: StartRequest) => Promise<Outcome<'settled'>>;
+  /** A state that cannot be closed now is closed before the next start. */
+  readonly closeState: (activation: string) => Promise<void>;
+}
+
+/** Opens and closes states to the users that the tickets name. */
+export function stateUsers(
+  { lease, roots }: ProcessDriverOptions,
+  ticketOf: (activation: string) => Ticket | null,
+  find: (target: string, activation: string) => Promise<Evidence<unknown>>,
+): StateUsers {
+  const states = lease === undefined ? null : new StateAccess(lease);
+
+  function userOf(activation: string): StateUser | null {
+    const { runs, state } = ticketOf(activation) ?? {};
+    return runs === undefined || state === undefined ? null : { activation, state, runs };
+  }
+
+  return {
+    async settleState(request) {
+      const { launch, state, target } = request;
+      const { activation } = request.activation;
+      const runs = await runsAs(request, processFiles(roots.runtime, activation));
+      if (runs === null || state === null || states === null) return ok('settled');
+      const lives = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
+      const users = launch.identity?.users.map(({ uid }) => uid);
+      return states.settle({ activation, state, runs }, lives, users);
+    },
+    async closeState(activation) {
+      const user = userOf(activation);
+      if (user !== null) await states?.end(user);
+    },
+    async openState(activation) {
+      const user = userOf(activation);
+      return user === null || states === null ? ok('open') : states.open(user);
+    },
+    async runsAs(activation) {
+      const ticket = ticketOf(activation);
+      if (ticket?.runs === undefined) return null;
+      return { uid: ticket.runs.uid, separation: ticket.alone === true ? 'user-per-workload' : 'user-per-target' };
+    },
+  };
+}

@@ -1,0 +1,151 @@
+import { join } from 'node:path';
+import type { ProcessHandle, StopAnswer } from '@idunn/authority';
+import type { Timers } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import { type Hierarchy, killGroup, members, populated, whenEmpty } from '../../system/linux/control-group.ts';
+import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
+import { carriersOf } from './carriers.ts';
+import { watchPipe } from './death-pipe.ts';
+import { descendants } from './others.ts';
+
+export interface StopSite {
+  readonly from: Standpoint;
+  readonly timers: Timers;
+  readonly unified: Hierarchy | null;
+  readonly fifo: string;
+  /** The binding's word, kept in the ticket. */
+  readonly singleProcess: boolean;
+  /** How long what SIGKILL was sent to may take to be seen gone. */
+  readonly killMs: number;
+}
+
+/** Ends a tree and answers what was then seen; every wait ends with the evidence (F25). */
+export function stopTree(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
+  const { identity } = handle;
+  if (identity.bootId !== site.from.bootId) {
+    // Nothing outlives a boot.
+    return Promise.resolve({ kind: 'gone', proof: 'tree-empty', forced: false });
+  }
+  if (identity.controlGroup === null) return stopAlone(handle, graceMs, site);
+  if (site.unified === null) {
+    return Promise.resolve({ kind: 'unknown', because: 'the control group hierarchy is not mounted any more' });
+  }
+  return stopGroup(join(site.unified.mount, identity.controlGroup), graceMs, site);
+}
+
+export async function stopGroup(
+  directory: string,
+  graceMs: number,
+  site: Pick<StopSite, 'from' | 'timers' | 'killMs'>,
+): Promise<StopAnswer> {
+  const living = populated(directory);
+  if (living.kind === 'unknown') return living;
+  if (living.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
+  askMembers(directory, site.from);
+  const asked = await whenEmpty(directory, graceMs, site.timers);
+  if (asked.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
+  killGroup(directory);
+  const killed = await whenEmpty(directory, site.killMs, site.timers);
+  if (killed.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: true };
+  return killed.kind === 'unknown'
+    ? killed
+    : { kind: 'unknown', because: `processes ${members(directory).join(', ')} outlive SIGKILL` };
+}
+
+/**
+ * A pid that was recycled between the listing and its identity is not of the group any more, and is left alone.
+ */
+function askMembers(directory: string, from: Standpoint): void {
+  const identities = members(directory).map((pid) => identify(pid, null, from));
+  const still = new Set(members(directory));
+  for (const identity of identities) {
+    if (identity.kind === 'seen' && still.has(identity.value.pid)) signal(identity.value, 'SIGTERM', from);
+  }
+}
+
+/** Without a control group: whoever can be found of the tree is asked, then killed. */
+async function stopAlone(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
+  const asked = await end(handle, 'SIGTERM', graceMs, site);
+  const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', site.killMs, site, asked.processes) : asked;
+  if (killed.kind === 'unknown') return killed;
+  if (killed.kind === 'left') {
+    const pids = killed.processes.map(({ pid }) => pid).join(', ');
+    return { kind: 'unknown', because: `processes ${pids} outlive SIGKILL` };
+  }
+  // Who was not found is no proof that none is left.
+  return site.singleProcess
+    ? { kind: 'gone', proof: 'single-process', forced: asked.kind === 'left' }
+    : { kind: 'parent-gone' };
+}
+
+type Ended =
+  | { readonly kind: 'gone' }
+  | { readonly kind: 'left'; readonly processes: readonly ProcessIdentity[] }
+  | { readonly kind: 'unknown'; readonly because: string };
+
+/**
+ * Signals everybody of the tree once, those too who are found when the others have gone, until nobody is left or the
+ * time is over. A program that never forks is not kept from its signal by a search for others.
+ */
+async function end(
+  { activation, identity }: ProcessHandle,
+  name: 'SIGTERM' | 'SIGKILL',
+  withinMs: number,
+  site: StopSite,
+  known: readonly ProcessIdentity[] = [],
+): Promise<Ended> {
+  const over = new AbortController();
+  const withdraw = site.timers.after(withinMs, () => over.abort());
+  const told = new Map<string, ProcessIdentity>();
+  try {
+    for (let first = true; ; first = false) {
+      const main = vital(identity, site.from);
+      if (main.kind === 'unknown') return main;
+      const isAlone = first && site.singleProcess && main.kind === 'seen';
+      const others = isAlone ? [] : [...descendants(identity, site.from), ...(await carriersOf(activation, site.from))];
+      for (const one of [identity, ...known, ...others]) {
+        const key = `${one.pid}:${one.startTime}`;
+        if (told.has(key)) continue;
+        told.set(key, one);
+        signal(one, name, site.from);
+      }
+      const living = (): ProcessIdentity[] => [...told.values()].filter((one) => vital(one, site.from).kind === 'seen');
+      const processes = living();
+      // A main process that dies at once must not skip the search for what it left behind.
+      if (processes.length === 0 && !isAlone) return { kind: 'gone' };
+      await Promise.all(processes.map((one) => whenGone(one, over.signal, site)));
+      if (over.signal.aborted && living().length > 0) return { kind: 'left', processes: living() };
+    }
+  } finally {
+    withdraw();
+  }
+}
+
+/** Between two looks at a process whose pipe has ended, and at one whose pipe may not tell. */
+const SOON_MS = 2;
+const SLOW_MS = 100;
+
+/** Resolves when exactly this process is gone, or when the time is over. */
+function whenGone(identity: ProcessIdentity, over: AbortSignal, { from, timers, fifo }: StopSite): Promise<void> {
+  return new Promise((resolve) => {
+    let everyMs: number = SLOW_MS;
+    let withdrawLook = (): void => {};
+    const closePipe = watchPipe(fifo, () => {
+      everyMs = SOON_MS;
+      look();
+    });
+    const finish = (): void => {
+      withdrawLook();
+      over.removeEventListener('abort', finish);
+      closePipe();
+      resolve();
+    };
+    const look = (): void => {
+      withdrawLook();
+      if (over.aborted || vital(identity, from).kind === 'absent') finish();
+      else withdrawLook = timers.after(everyMs, look);
+    };
+    over.addEventListener('abort', finish, { once: true });
+    look();
+  });
+}

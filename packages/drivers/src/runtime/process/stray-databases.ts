@@ -1,0 +1,36 @@
+import { realpath, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
+import { strayDatabases } from '@idunn/kernel/ownership';
+import { type Hierarchy, members } from '../../system/linux/control-group.ts';
+import type { ProcessDriverOptions } from './options.ts';
+import { processFiles } from './process-files.ts';
+import { searchFor, strayWarning, treeOf } from './rehearsal/outside-stores.ts';
+
+/** A deployment waits for the search, within `deadlines.route_ms`. */
+const SEARCH_MS = 1_000;
+
+/** Looks at a running program without state as a rehearsal would. What cannot be read fails no deployment. */
+export async function warningsAbout(
+  { activation, identity: { pid, controlGroup } }: ProcessHandle,
+  { release, launch }: Pick<LaunchRequest, 'release' | 'launch'>,
+  { roots, timers, artifactFile }: ProcessDriverOptions,
+  unified: Hierarchy | null,
+): Promise<readonly string[]> {
+  const late = new AbortController();
+  const cancel = timers.after(SEARCH_MS, () => late.abort());
+  try {
+    const tree = treeOf(launch, (artifact) => artifactFile(release, artifact, ''));
+    // Through /proc an absolute link on the way would lead out of the program's mounts.
+    const view = { launch, state: null, tree: tree && (await realpath(tree)) };
+    const { uid } = await stat(`/proc/${pid}`);
+    const { mtimeMs: sinceMs } = await stat(processFiles(roots.runtime, activation).ticket);
+    const pids = controlGroup === null || unified === null ? [pid] : members(join(unified.mount, controlGroup));
+    const files = await strayDatabases(searchFor(view, uid), { pids, sinceMs, root: `/proc/${pid}/root` }, late.signal);
+    return files.map((file) => strayWarning(file, view));
+  } catch {
+    return [];
+  } finally {
+    cancel();
+  }
+}

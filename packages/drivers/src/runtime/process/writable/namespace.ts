@@ -1,0 +1,68 @@
+import { spawn } from 'node:child_process';
+import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf } from '../../../system/errors.ts';
+import { whyUnable } from '../../../system/sandbox/unable.ts';
+
+/** From util-linux; it becomes the next program, and so keeps pid, group and descriptors. */
+export const NSENTER = '/usr/bin/nsenter';
+
+/** How long bubblewrap may take to make its mounts, in milliseconds. */
+const MAKING_MS = 30_000;
+
+/** A mount namespace without a process, which lives by its descriptors until a program has entered it. */
+export interface Namespace extends Disposable {
+  readonly descriptors: readonly number[];
+  /** Words before argv, for a child that inherits the descriptors from this number on. */
+  words(first: number): readonly string[];
+}
+
+/**
+ * Makes a namespace that is the machine as it is, with these further mounts. Bubblewrap would stay as the parent of a
+ * program, and Idunn knows, signals and verifies a program by the pid that it spawned. So bubblewrap runs only `cat`,
+ * for as long as it takes to open the namespace.
+ */
+export async function openNamespace(
+  bubblewrap: string,
+  mounts: readonly string[],
+  cwd: string,
+): Promise<Outcome<Namespace>> {
+  const words = ['--dev-bind', '/', '/', ...mounts, '--', '/bin/cat', '/proc/self/stat', '-'];
+  const holder = spawn(bubblewrap, words, { cwd: '/', env: {}, timeout: MAKING_MS });
+  const failed = Promise.withResolvers<string>();
+  holder.on('error', (error) => failed.resolve(error.message));
+  void text(holder.stderr).then(failed.resolve, () => failed.resolve(''));
+  try {
+    for await (const line of createInterface(holder.stdout)) return namespaceOf(Number.parseInt(line, 10), cwd);
+    const { reason, remedy } = await whyUnable(bubblewrap, process.getuid?.() ?? 0, await failed.promise);
+    return unavailable(reason, { remedy });
+  } finally {
+    holder.stdin.destroy();
+  }
+}
+
+function namespaceOf(pid: number, cwd: string): Outcome<Namespace> {
+  const descriptors: number[] = [];
+  const close = (): void => descriptors.splice(0).forEach((descriptor) => closeSync(descriptor));
+  try {
+    // Only for an ordinary user does bubblewrap make a user namespace.
+    const hasUsers = readlinkSync(`/proc/${pid}/ns/user`) !== readlinkSync('/proc/self/ns/user');
+    const entered = { mount: 'ns/mnt', wd: `root${cwd}`, ...(hasUsers && { user: 'ns/user' }) };
+    for (const path of Object.values(entered)) descriptors.push(openSync(`/proc/${pid}/${path}`, constants.O_RDONLY));
+    const words = (first: number): readonly string[] => [
+      NSENTER,
+      ...Object.keys(entered).map((option, index) => `--${option}=/proc/self/fd/${first + index}`),
+      '--preserve-credentials',
+      '--',
+    ];
+    return ok({ descriptors, words, [Symbol.dispose]: close });
+  } catch (error) {
+    close();
+    return unavailable(`${messageOf(error)}.`);
+  }
+}
+
+export const unavailable = (because: string, more: Partial<Pick<Refusal, 'remedy'>> = {}): Outcome<never> =>
+  refused(refusal('writable-paths-unavailable', `Scratch paths and mounted stores cannot be made. ${because}`, more));

@@ -1,0 +1,94 @@
+import { constants, existsSync } from 'node:fs';
+import { chmod, copyFile, mkdir, readdir, readlink, rename, stat, symlink, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
+import { DRAFT, isDirectory, makeDirectory } from '../../../system/files.ts';
+import { Turns } from '../../../system/turns.ts';
+import { giveTo } from '../../../system/user/give.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+import { directoryName } from '../../activations/activation-directory.ts';
+import type { WorkloadDriverOptions } from '../../activations/options.ts';
+import type { ViewMount } from './mounts.ts';
+
+type Roots = WorkloadDriverOptions['roots'];
+
+const turns = new Turns();
+
+/** It stays the daemon's. A program reaches the directories in it only through their mounts. */
+const scratchOf = ({ runtime, scratch = join(runtime, 'scratch') }: Roots, activation: string): string =>
+  join(scratch, directoryName(activation));
+
+/**
+ * Answers the directory that stands for the sealed one at `index` of the scratch paths. It is made once for all
+ * processes of the activation, as a writable copy.
+ */
+export function makeScratch(
+  roots: Roots,
+  activation: string,
+  { index, sealed }: { readonly index: number; readonly sealed: string },
+  runs: RunsAs | null,
+): Promise<string> {
+  return makeOnce(roots, activation, String(index), async (draft) => {
+    if (isDirectory(sealed)) await copyEntries(sealed, draft);
+    if (runs !== null) await giveTo(draft, runs);
+  });
+}
+
+/** Answers a directory that holds these links, and a mount point for each other entry. */
+export function makeMountPoints(
+  roots: Roots,
+  activation: string,
+  index: number,
+  entries: readonly ViewMount[],
+): Promise<string> {
+  return makeOnce(roots, activation, `view-${index}`, async (draft) => {
+    for (const entry of entries) {
+      const path = join(draft, basename(entry.destination));
+      if (entry.kind === 'link') await symlink(entry.source, path);
+      else if (entry.kind === 'empty' || isDirectory(entry.source)) await mkdir(path);
+      else await writeFile(path, '');
+    }
+    await chmod(draft, 0o755);
+  });
+}
+
+/** Answers a directory that goes with the activation. `fill` is called only if it is not there yet. */
+function makeOnce(
+  roots: Roots,
+  activation: string,
+  name: string,
+  fill: (draft: string) => Promise<void>,
+): Promise<string> {
+  const own = scratchOf(roots, activation);
+  const directory = join(own, name);
+  return turns.take(own, async () => {
+    if (existsSync(directory)) return directory;
+    const draft = `${directory}${DRAFT}`;
+    await removeTree(draft);
+    await makeDirectory(draft);
+    await fill(draft);
+    await rename(draft, directory);
+    return directory;
+  });
+}
+
+/** Only once no process of the activation is left. */
+export async function removeScratch(roots: Roots, activation: string): Promise<void> {
+  const own = scratchOf(roots, activation);
+  if (existsSync(own)) await turns.take(own, () => removeTree(own));
+}
+
+async function copyEntries(from: string, to: string): Promise<void> {
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    const [source, copy] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isSymbolicLink()) {
+      await symlink(await readlink(source), copy);
+    } else if (entry.isDirectory()) {
+      await mkdir(copy, { mode: 0o755 });
+      await copyEntries(source, copy);
+    } else {
+      await copyFile(source, copy, constants.COPYFILE_FICLONE);
+      await chmod(copy, (await stat(source)).mode | 0o200);
+    }
+  }
+}

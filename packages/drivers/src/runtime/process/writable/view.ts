@@ -1,0 +1,90 @@
+import { lstatSync, realpathSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import type { LaunchRequest } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/store-file.ts';
+import { messageOf } from '../../../system/errors.ts';
+import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import type { ProcessDriverOptions } from '../options.ts';
+import { type Place, type View, viewWords } from './mounts.ts';
+import { type Namespace, openNamespace, unavailable } from './namespace.ts';
+import { makeScratch } from './scratch.ts';
+
+export type ViewOptions = Pick<ProcessDriverOptions, 'roots' | 'artifactFile' | 'bubblewrap'>;
+
+export interface ViewRequest extends Pick<LaunchRequest, 'release' | 'launch' | 'state'> {
+  readonly activation: { readonly activation: string };
+  /** What a sandbox shows in place of the state root. */
+  readonly copy?: string | undefined;
+}
+
+/** Makes what the writable paths of a launch lead to; `null` if it has none. Safe to repeat. */
+export async function prepareView(
+  { release, launch: { writable }, state, activation: { activation }, copy }: ViewRequest,
+  runs: RunsAs | null,
+  { roots, artifactFile }: ViewOptions,
+): Promise<Outcome<View | null>> {
+  if (writable === undefined) return ok(null);
+  const { artifact, scratch, mounts } = writable;
+  const top = artifactFile(release, artifact, '');
+  const places: Place[] = [];
+  try {
+    for (const path of [...scratch, ...mounts.map((mount) => mount.path)]) {
+      const blocking = blockingOn(top, dirname(path));
+      if (blocking === null) continue;
+      const remedy = 'Name the real directory in service.scratch or in mount of the recipe.';
+      return unavailable(`On the way to ${path}, ${blocking} is a link or a file of the release.`, { remedy });
+    }
+    for (const [index, path] of scratch.entries()) {
+      const source = await makeScratch(roots, activation, { index, sealed: join(top, path) }, runs);
+      places.push({ path, kind: 'directory', source });
+    }
+    for (const { path, store } of mounts) {
+      const source = storePath(state, store, copy);
+      if (!source.ok) return source;
+      places.push({ path, kind: 'link', source: source.value });
+    }
+    return ok({ release: realpathSync(dirname(top)), artifact, places });
+  } catch (error) {
+    return unavailable(`${messageOf(error)}.`, { remedy: 'Correct that, and run the command again.' });
+  }
+}
+
+/** The namespace for a process that has no sandbox; `null` if it needs none. */
+export async function namespaceFor(
+  request: StartRequest,
+  runs: RunsAs | null,
+  options: ViewOptions,
+): Promise<Outcome<Namespace | null>> {
+  const view = await prepareView(request, runs, options);
+  if (!view.ok) return view;
+  if (view.value === null) return ok(null);
+  const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
+  if (bubblewrap === null) return unavailable('Bubblewrap is not installed.');
+  // Through /proc an absolute link on the way would lead out of the namespace again.
+  const { release } = view.value;
+  const cwd = join(release, relative(options.artifactFile(request.release, '', ''), request.command.cwd));
+  return openNamespace(bubblewrap, viewWords(view.value), cwd);
+}
+
+/** The first part of a directory's path that the release holds as something else. */
+function blockingOn(top: string, directory: string): string | null {
+  if (directory === '.') return null;
+  const above = blockingOn(top, dirname(directory));
+  if (above !== null) return above;
+  return lstatSync(join(top, directory), { throwIfNoEntry: false })?.isDirectory() === false ? directory : null;
+}
+
+/** A program can create a file through a link, but no directory. So the directory is made here. */
+function storePath(state: StateContract | null, id: string, copy: string | undefined): Outcome<string> {
+  const store = state?.stores.find((one) => one.id === id);
+  if (state === null || store === undefined) throw new TypeError(`the plan mounts a store ${id} that it does not have`);
+  const root = copy ?? state.root;
+  const owner = inspectRoot(root);
+  if (!owner.ok) return owner;
+  makeStoreDirectory(root, store.kind === 'files' ? store.path : dirname(store.path), owner.value)?.[Symbol.dispose]();
+  return ok(join(state.root, store.path));
+}

@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isErrno } from '../../system/errors.ts';
+import { members, ownGroup, parseHierarchies, removeGroup } from '../../system/linux/control-group.ts';
+
+/** Removes the fleet's control groups from every place where a daemon makes them. */
+export function removeFleetGroups(fleet: string, delegated: string | null): void {
+  for (const hierarchy of parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'))) {
+    for (const base of new Set([delegated ?? '/', '/', ownGroup(hierarchy) ?? '/'])) {
+      removeUnshared(join(hierarchy.mount, base, `idunn-${fleet}`));
+    }
+  }
+}
+
+/** Fleets with one id have one group. It stays while a process of another runs in it, or if another user made it. */
+export function removeUnshared(directory: string): void {
+  try {
+    if (members(directory).length === 0) removeGroup(directory);
+  } catch (error) {
+    if (!isErrno(error, 'EACCES', 'EPERM', 'EROFS')) throw error;
+  }
+}

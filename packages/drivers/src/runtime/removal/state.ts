@@ -1,0 +1,32 @@
+import { realpath } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { StateContract } from '@idunn/release';
+import { isErrno } from '../../system/errors.ts';
+import { namesIn } from '../../system/files.ts';
+import { SIDE_FILES } from '../../system/no-follow.ts';
+import { OWN_FILES } from '../../system/user/lease-carriers.ts';
+
+/** The paths of a state's stores, relative to its root. */
+export const stateEntries = ({ stores }: StateContract): readonly string[] =>
+  stores.flatMap(({ kind, path }) => (kind === 'sqlite' ? [...SIDE_FILES.map((end) => path + end), path] : path));
+
+/**
+ * Deletes the declared stores, then Idunn's own files beside them. The root is the operator's: it stays, with
+ * whatever else is in it. A link is deleted and never followed, so nothing outside the root is touched.
+ */
+export async function deleteState(state: StateContract): Promise<void> {
+  const root = await resolved(state.root);
+  if (root === null) return;
+  const own = (await namesIn(root)).filter((name) => name.startsWith(OWN_FILES));
+  for (const entry of [...stateEntries(state), ...own]) {
+    const path = join(root, entry);
+    if ((await resolved(dirname(path))) === dirname(path)) await removeTree(path);
+  }
+}
+
+const resolved = (path: string): Promise<string | null> =>
+  realpath(path).catch((error: unknown) => {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return null;
+    throw error;
+  });

@@ -1,0 +1,59 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { ResourceLimits } from '@idunn/release';
+import { isErrno } from '../../system/errors.ts';
+import { ownGroup, parseHierarchies } from '../../system/linux/control-group.ts';
+import type { RunsAs } from '../../system/user/words.ts';
+
+const CONTROLLED = [
+  { limit: 'memoryBytes', controller: 'memory', file: 'memory.max' },
+  { limit: 'processes', controller: 'pids', file: 'pids.max' },
+  { limit: 'cpuMillis', controller: 'cpu', file: 'cpu.max' },
+] as const;
+
+/**
+ * What the kernel contradicts of a unit that was just started; `null` if nothing, or if its process has ended.
+ * systemd goes on silently without a controller, and a drop-in for all services can change the user (I4).
+ */
+export function faultOfProcess(pid: number, unit: string, runs: RunsAs, limits: ResourceLimits): Refusal | null {
+  try {
+    const groups = readFileSync(`/proc/${pid}/cgroup`, 'utf8');
+    const unheld = unheldLimit(groups, unit, limits);
+    const namespaces = [pid, 1].map((one) => readFileSync(`/proc/${one}/mountinfo`, 'utf8').split(' ', 1)[0]);
+    // Last, so that whatever the end of the process has emptied above counts for nothing.
+    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+    if (!/^VmSize:/m.test(status)) return null;
+    if (unheld !== null) {
+      return refusal('limit-not-enforceable', `systemd has no control group controller for the limit ${unheld}.`);
+    }
+    const wrong = namespaces[0] === namespaces[1] ? 'has no mount namespace of its own' : wrongUser(status, runs);
+    return wrong === null ? null : refusal('unit-not-started', `The process of ${unit} ${wrong}.`);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ESRCH', 'EINVAL')) return null;
+    throw error;
+  }
+}
+
+/** Judges the text of `/proc/PID/status`. Pure. */
+export function wrongUser(status: string, { uid, gid, stateGid }: RunsAs): string | null {
+  const numbers = (field: string): number[] =>
+    (new RegExp(`^${field}:(.*)$`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number);
+  const [uids, gids] = [numbers('Uid'), numbers('Gid')];
+  if (uids.some((one) => one !== uid) || gids.some((one) => one !== gid)) {
+    return `runs as ${uids[0]}:${gids[0]}, not ${uid}:${gid}`;
+  }
+  if (stateGid !== null && ![gid, ...numbers('Groups')].includes(stateGid)) return `lacks the state group ${stateGid}`;
+  return numbers('NoNewPrivs')[0] === 1 ? null : 'may gain privileges';
+}
+
+function unheldLimit(groups: string, unit: string, limits: ResourceLimits): string | null {
+  const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
+  const isHeld = ({ controller, file }: (typeof CONTROLLED)[number]): boolean =>
+    hierarchies.some((hierarchy) => {
+      const group = ownGroup(hierarchy, groups) ?? '';
+      if (basename(group) !== unit) return false;
+      return hierarchy.name === controller || existsSync(join(hierarchy.mount, group, file));
+    });
+  return CONTROLLED.find((one) => (limits[one.limit] ?? null) !== null && !isHeld(one))?.limit ?? null;
+}

@@ -1,0 +1,154 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
+import type { Timers } from '@idunn/kernel';
+import { z } from 'zod';
+import { DRAFT, readOwnIfThere } from '../../system/files.ts';
+import { Turns } from '../../system/turns.ts';
+
+const JOURNALCTL = 'journalctl';
+const ENVIRONMENT = { PATH: '/usr/bin:/bin:/run/current-system/sw/bin' } as const;
+/** After a follower's unasked end, in milliseconds. */
+const AGAIN_MS = 1_000;
+/** For journald to write what it has received, and for reading that, in milliseconds. */
+const CATCH_UP_MS = 10_000;
+
+/** Which unit's output goes to which log, and the last entry that is in it. */
+const bookmarkSchema = z.object({ unit: z.string(), log: z.string(), cursor: z.string().nullable() });
+type Bookmark = z.infer<typeof bookmarkSchema>;
+
+const entrySchema = z.object({
+  __CURSOR: z.string(),
+  /** Bytes where it is no text. */
+  MESSAGE: z.union([z.string(), z.array(z.number())]).catch(''),
+  _LINE_BREAK: z.string().optional(),
+});
+
+/** The output in whole lines of `journalctl --output=json`, and the cursor of the last. Pure. */
+export function outputOf(lines: readonly string[]): { readonly bytes: Buffer; readonly cursor: string | null } {
+  const entries = lines.map((line) => entrySchema.parse(JSON.parse(line)));
+  // journald cuts long lines. They are joined again, or half a secret would escape redaction.
+  const parts = entries.flatMap(({ MESSAGE: message, _LINE_BREAK: cut }) => [
+    Buffer.from(message),
+    Buffer.from(cut === 'line-max' ? '' : '\n'),
+  ]);
+  return { bytes: Buffer.concat(parts), cursor: entries.at(-1)?.['__CURSOR'] ?? null };
+}
+
+interface Reader {
+  readonly child: ChildProcess;
+  readonly ended: Promise<void>;
+}
+
+/**
+ * Copies the output of units from the journal to their logs, which are rotated and redacted like all others. A copy is
+ * named by the file of its bookmark, so that the next daemon goes on where this one died.
+ *
+ * Only units that an older Idunn started have a bookmark. They outlive its upgrade, and write to the journal alone.
+ */
+export class JournalCopier {
+  readonly #timers: Timers;
+  readonly #turns = new Turns();
+  /** The copies that are to be followed, and who does so now. */
+  readonly #followed = new Map<string, Reader | null>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  follow(file: string): void {
+    if (this.#followed.has(file)) return;
+    this.#followed.set(file, null);
+    this.#resume(file);
+  }
+
+  /** Resolves when all that the unit has written so far is in its log. */
+  catchUp(file: string): Promise<void> {
+    return this.#inPause(file);
+  }
+
+  /** Copies the rest, and follows no more. */
+  async end(file: string): Promise<void> {
+    const follower = this.#followed.get(file) ?? null;
+    if (this.#followed.delete(file)) await this.#inPause(file, follower);
+  }
+
+  close(): void {
+    for (const follower of this.#followed.values()) follower?.child.kill('SIGKILL');
+    this.#followed.clear();
+  }
+
+  async #inPause(file: string, former: Reader | null = null): Promise<void> {
+    await this.#turns.take(file, async () => {
+      for (const follower of [former, this.#followed.get(file)]) {
+        follower?.child.kill('SIGKILL');
+        await follower?.ended;
+      }
+      await run(['--sync'], CATCH_UP_MS).ended;
+      await copy(file, false)?.ended;
+    });
+    this.#resume(file);
+  }
+
+  #resume(file: string): void {
+    void this.#turns.take(file, async () => {
+      if (this.#followed.get(file) !== null) return;
+      const follower = copy(file, true);
+      if (follower === null) this.#followed.delete(file);
+      else void this.#attend(file, follower);
+    });
+  }
+
+  async #attend(file: string, follower: Reader): Promise<void> {
+    this.#followed.set(file, follower);
+    await follower.ended;
+    if (this.#followed.get(file) !== follower) return;
+    this.#followed.set(file, null);
+    if (!follower.child.killed) this.#timers.after(AGAIN_MS, () => this.#resume(file));
+  }
+}
+
+/** `null` without a bookmark: the activation is retired, and nothing may follow the redaction of its log. */
+function copy(file: string, follows: boolean): Reader | null {
+  const bookmark = readBookmark(file);
+  if (bookmark === null) return null;
+  const { unit, log, cursor } = bookmark;
+  const words = ['--output=json', '--all', '--output-fields=MESSAGE,_LINE_BREAK', '--quiet', '--no-tail'];
+  if (cursor !== null) words.push(`--after-cursor=${cursor}`);
+  if (follows) words.push('--follow');
+  // journald sets a field with an underscore itself, so nobody else can write into this log.
+  const reader = run([...words, `_SYSTEMD_UNIT=${unit}`], follows ? 0 : CATCH_UP_MS);
+  let held = '';
+  const { stdout } = reader.child;
+  stdout?.setEncoding('utf8').on('data', (chunk: string) => {
+    const lines = (held + chunk).split('\n');
+    held = lines.pop() ?? '';
+    try {
+      const output = outputOf(lines);
+      if (output.cursor === null || readOwnIfThere(file) === null) return;
+      appendFileSync(log, output.bytes, { mode: 0o600 });
+      writeBookmark(file, { ...bookmark, cursor: output.cursor });
+    } catch {
+      // Such as a full disk. The journal has the lines, and the next reader begins at the bookmark.
+      stdout.destroy();
+    }
+  });
+  return reader;
+}
+
+function run(words: readonly string[], timeout: number): Reader {
+  const child = spawn(JOURNALCTL, words, { env: ENVIRONMENT, stdio: ['ignore', 'pipe', 'ignore'], timeout });
+  return { child, ended: new Promise((resolve) => void child.on('error', () => {}).on('close', () => resolve())) };
+}
+
+function readBookmark(file: string): Bookmark | null {
+  try {
+    return bookmarkSchema.parse(JSON.parse(readOwnIfThere(file) ?? ''));
+  } catch {
+    return null;
+  }
+}
+
+function writeBookmark(file: string, bookmark: Bookmark): void {
+  writeFileSync(file + DRAFT, JSON.stringify(bookmark), { mode: 0o600 });
+  renameSync(file + DRAFT, file);
+}

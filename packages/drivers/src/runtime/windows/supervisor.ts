@@ -1,0 +1,227 @@
+import type { Exit, RunningLaunch, StopAnswer, WindowsHandle, WorkloadEvent } from '@idunn/authority';
+import {
+  absent,
+  type Digest,
+  type Evidence,
+  type Outcome,
+  ok,
+  pause,
+  refusal,
+  refused,
+  seen,
+  unknown,
+} from '@idunn/kernel';
+import { hasExited, kernel32, openJob, openProcess, windowsLife, withHandle } from '@idunn/kernel/ownership';
+import { isSameRuntime, type ObservedRuntime, type WindowsIdentity } from '@idunn/readiness';
+import type { DigestMemo } from '@idunn/release';
+import { messageOf } from '../../system/errors.ts';
+import { unlinkIfThere } from '../../system/files.ts';
+import { keptNames } from '../activations/activation-directory.ts';
+import type { WorkloadDriverOptions } from '../activations/options.ts';
+import { FileDigests } from '../process/file-digests.ts';
+import type { RecalledStart, StartRequest, Supervisor } from '../supervisor/port.ts';
+import { askToEnd } from './ask-to-end.ts';
+import { activeProcesses, endJob } from './job.ts';
+import { calls, imageOf, readNumber } from './process.ts';
+import { handleOf, readRecord, recordFile, recordFileNamed } from './record.ts';
+import { launch } from './start.ts';
+
+export interface WindowsDriverOptions extends WorkloadDriverOptions {
+  readonly digests?: Pick<DigestMemo, 'recall'>;
+}
+
+/** Node cannot wait for a handle without a thread for each, so watched programs are looked at. */
+const LOOK_MS = { watched: 100, stopping: 10 };
+/** How long the processes of a job that was ended may take to go. */
+const KILL_MS = 10_000;
+
+/** Runs each program in a job object of its own: see docs/windows.md. */
+export class WindowsSupervisor implements Supervisor<WindowsHandle> {
+  readonly capabilities = { provesAllProcessesGone: true, canGate: false, survivesReboot: false };
+  readonly #options: WindowsDriverOptions;
+  readonly #digests: FileDigests;
+  /** Handles of the processes that this agent started, which keep their exit codes. */
+  readonly #children = new Map<string, number>();
+  readonly #watched = new Map<string, WindowsHandle>();
+  readonly #listeners: ((event: WorkloadEvent) => void)[] = [];
+  #cancelLook: (() => void) | null = null;
+
+  constructor(options: WindowsDriverOptions) {
+    this.#options = options;
+    this.#digests = new FileDigests(null, options.digests?.recall);
+  }
+
+  async start(request: StartRequest): Promise<Outcome<WindowsHandle>> {
+    const { activation } = request.activation;
+    const { roots, clock } = this.#options;
+    if (this.#record(activation) !== null) {
+      const found = await this.find(request.target, activation);
+      if (found.kind === 'unknown') {
+        return refused(refusal('activation-start-unknown', `Activation ${activation}: ${found.because}.`));
+      }
+      if (found.kind === 'seen' && lifeOf(found.value).kind === 'seen') return ok(found.value);
+      return refused(refusal('activation-spent', `The program of ${activation} was started before and has ended.`));
+    }
+    const file = recordFile(roots.runtime, activation);
+    const launched = await launch(request, { file, bootId: clock.bootId, digests: this.#digests });
+    if (!launched.ok) return launched;
+    this.#children.set(activation, launched.value.process);
+    return ok(handleOf(launched.value.record));
+  }
+
+  async find(target: string, activation: string): Promise<Evidence<WindowsHandle>> {
+    const record = this.#record(activation);
+    if (record === null || record === 'damaged') {
+      const left = activeProcesses(activation);
+      return left.kind === 'seen' ? unknown('its job has processes, and no record of its start can be read') : left;
+    }
+    if (record.target !== target) return unknown(`it is a launch of ${record.target}`);
+    const handle = handleOf(record);
+    const runs = await this.#measure(handle, null);
+    if (runs.kind === 'unknown') return runs;
+    if (runs.kind === 'seen') {
+      const { pid } = record.identity;
+      return runs.value.executable === record.executable ? seen(handle) : unknown(`process ${pid} runs other bytes`);
+    }
+    const left = activeProcesses(activation);
+    return left.kind === 'seen' ? seen(handle) : left;
+  }
+
+  async running(target: string): Promise<Evidence<readonly RunningLaunch[]>> {
+    const kept = await this.launched();
+    if (kept.kind !== 'seen') return kept;
+    const left: RunningLaunch[] = [];
+    for (const { activation } of kept.value.filter((one) => one.target === target)) {
+      const found = await this.find(target, activation);
+      const runs = found.kind === 'seen' && lifeOf(found.value).kind === 'seen';
+      if (found.kind !== 'absent') left.push({ activation, pid: runs ? found.value.identity.pid : null });
+    }
+    return seen(left);
+  }
+
+  /** Only a loss of power damages a record, and no process outlives that. */
+  async launched(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>> {
+    const { runtime } = this.#options.roots;
+    const records = (await keptNames(runtime)).map((name) => readRecord(recordFileNamed(runtime, name)));
+    const whole = records.filter((record) => record !== null && record !== 'damaged');
+    return seen(whole.map(({ target, activation }) => ({ target, activation })));
+  }
+
+  async observe(handle: WindowsHandle, release: Digest): Promise<Evidence<ObservedRuntime<WindowsIdentity>>> {
+    const life = lifeOf(handle);
+    if (life.kind !== 'seen') return life;
+    const record = this.#record(handle.activation);
+    if (record === null || record === 'damaged') return unknown(`the start of ${handle.activation} is not on record`);
+    if (record.release !== release) return unknown(`it was started from release ${record.release}`);
+    const runs = await this.#measure(handle, record.entry);
+    // A process of Windows never becomes another program, so it has the words that it was created with.
+    return runs.kind === 'seen' ? seen({ identity: handle.identity, argv: record.argv, ...runs.value }) : runs;
+  }
+
+  async stop(handle: WindowsHandle, graceMs: number): Promise<StopAnswer> {
+    const { activation, identity } = handle;
+    const record = this.#record(activation);
+    const isOther = record !== null && record !== 'damaged' && !isSameRuntime(record.identity, identity);
+    if (isOther && activeProcesses(activation).kind !== 'absent') {
+      return { kind: 'unknown', because: `${activation} was started as another process` };
+    }
+    // While the job is held, it counts its processes. Its name alone vanishes before the last ones have ended (I1).
+    const job = openJob(activation);
+    try {
+      const hasEnded = (): boolean => lifeOf(handle).kind === 'absent';
+      const giveUp = graceMs > 0 && lifeOf(handle).kind === 'seen' ? askToEnd(identity.pid, identity.startTime) : null;
+      const forced = !(await this.#holdsWithin(hasEnded, giveUp === null ? 0 : graceMs));
+      giveUp?.();
+      endJob(activation);
+      const isGone = (): boolean => hasEnded() && activeProcesses(activation).kind === 'absent';
+      if (await this.#holdsWithin(isGone, KILL_MS)) return { kind: 'gone', proof: 'tree-empty', forced };
+      return { kind: 'unknown', because: `a process of ${activation} outlives the end of its job` };
+    } finally {
+      if (job.kind === 'seen') kernel32().CloseHandle(job.value);
+    }
+  }
+
+  async lastExit(activation: string): Promise<Exit | null> {
+    const child = this.#children.get(activation);
+    if (child === undefined || !hasExited(child)) return null;
+    return { code: readNumber('GetExitCodeProcess', (code) => calls().GetExitCodeProcess(child, code)), signal: null };
+  }
+
+  recall(activation: string): RecalledStart | null {
+    const record = this.#record(activation);
+    if (record === null || record === 'damaged') return null;
+    const status = ({ seen: 'running', absent: 'ended', unknown: 'unknown' } as const)[lifeOf(record).kind];
+    return { status, logLimits: record.log };
+  }
+
+  /** The job goes on answering for it. */
+  async forget(activation: string): Promise<void> {
+    await unlinkIfThere(recordFile(this.#options.roots.runtime, activation));
+    this.#letGo(activation);
+  }
+
+  subscribe(listener: (event: WorkloadEvent) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  watch(handle: WindowsHandle): void {
+    this.#watched.set(handle.activation, handle);
+    this.#cancelLook ??= this.#options.timers.after(0, () => this.#look());
+  }
+
+  close(): void {
+    this.#cancelLook?.();
+    this.#watched.clear();
+    for (const activation of this.#children.keys()) this.#letGo(activation);
+  }
+
+  #look(): void {
+    const ended = [...this.#watched.values()].filter((handle) => lifeOf(handle).kind === 'absent');
+    for (const { activation } of ended) this.#watched.delete(activation);
+    const { timers } = this.#options;
+    this.#cancelLook = this.#watched.size === 0 ? null : timers.after(LOOK_MS.watched, () => this.#look());
+    for (const { target, activation } of ended) {
+      for (const listener of this.#listeners) listener({ kind: 'died', target, activation });
+    }
+  }
+
+  async #measure(handle: WindowsHandle, entry: string | null) {
+    const { pid, startTime } = handle.identity;
+    try {
+      const image = withHandle(openProcess(pid, startTime), (process) => seen(imageOf(process)));
+      if (image.kind !== 'seen') return lifeOf(handle).kind === 'absent' ? absent : image;
+      const executable = (await this.#digests.of(image.value)).digest;
+      const runs = { executable, entry: entry === null ? null : await this.#digests.of(entry) };
+      const life = lifeOf(handle);
+      return life.kind === 'seen' ? seen(runs) : life;
+    } catch (error) {
+      return lifeOf(handle).kind === 'absent' ? absent : unknown(messageOf(error));
+    }
+  }
+
+  async #holdsWithin(holds: () => boolean, withinMs: number): Promise<boolean> {
+    const { clock, timers } = this.#options;
+    const untilMs = clock.monotonicMs() + withinMs;
+    while (!holds()) {
+      if (clock.monotonicMs() >= untilMs) return false;
+      await pause(timers, LOOK_MS.stopping);
+    }
+    return true;
+  }
+
+  #record(activation: string) {
+    return readRecord(recordFile(this.#options.roots.runtime, activation));
+  }
+
+  #letGo(activation: string): void {
+    const child = this.#children.get(activation);
+    if (child !== undefined) kernel32().CloseHandle(child);
+    this.#children.delete(activation);
+  }
+}
+
+/** A pid that cannot be opened may be another user's by now. Then the job decides. */
+function lifeOf({ activation, identity }: Pick<WindowsHandle, 'activation' | 'identity'>): Evidence<'alive'> {
+  const life = windowsLife(identity.pid, identity.startTime);
+  return life.kind === 'unknown' && activeProcesses(activation).kind === 'absent' ? absent : life;
+}

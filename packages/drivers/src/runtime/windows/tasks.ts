@@ -1,0 +1,123 @@
+import { execFile } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { join, win32 } from 'node:path';
+import { type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { placePrivate, unlinkIfThere } from '../../system/files.ts';
+import { commandLine } from './words.ts';
+
+const ANSWER_MS = 30_000;
+const RESTART_MS = 2_000;
+const PARENT_LOOK_MS = 100;
+/** `ERROR_FILE_NOT_FOUND` and `ERROR_PATH_NOT_FOUND` as `/HRESULT` reports them. The messages are translated. */
+const NOT_FOUND = [0x8007_0002, 0x8007_0003];
+
+interface TaskAnswer {
+  readonly code: number | null;
+  readonly text: string;
+}
+
+/** Runs schtasks.exe with these words. */
+export type Scheduler = (...words: readonly string[]) => Promise<TaskAnswer>;
+
+export const schedulerIn =
+  (systemRoot: string): Scheduler =>
+  (...words) =>
+    new Promise((resolve) => {
+      const options = { timeout: ANSWER_MS, windowsHide: true };
+      execFile(join(systemRoot, 'System32', 'schtasks.exe'), words, options, (error, stdout, stderr) => {
+        const code = error === null ? 0 : typeof error.code === 'number' ? error.code >>> 0 : null;
+        resolve({ code, text: error === null ? stdout : stderr.trim() || error.message });
+      });
+    });
+
+/** Whether a task may start by itself. */
+export async function taskState(ask: Scheduler, name: string): Promise<Evidence<'enabled' | 'disabled' | 'missing'>> {
+  const { code, text } = await ask('/Query', '/TN', name, '/XML', '/HRESULT');
+  if (code !== null && NOT_FOUND.includes(code)) return seen('missing');
+  if (code !== 0) return unknown(text);
+  if (!text.includes('</Task>')) return unknown('schtasks did not describe it');
+  // Triggers have an `Enabled` of their own.
+  return seen(/<Settings>[^]*<Enabled>false<\/Enabled>[^]*<\/Settings>/.test(text) ? 'disabled' : 'enabled');
+}
+
+export async function checkTasksOff(ask: Scheduler, names: readonly string[]): Promise<Outcome<'off'>> {
+  for (const name of names) {
+    const state = await taskState(ask, name);
+    if (state.kind === 'seen' && state.value !== 'enabled') continue;
+    const how = state.kind === 'unknown' ? `cannot be read: ${state.because}` : 'is enabled';
+    const remedy = `On that machine, run schtasks /Change /TN "${name}" /DISABLE, and schtasks /End /TN "${name}".`;
+    return refused(refusal('replaced-still-starts', `The scheduled task ${name} ${how}.`, { remedy }));
+  }
+  return ok('off');
+}
+
+export interface LogonTask {
+  readonly name: string;
+  /** A SID: `USERDOMAIN` names no account in an ssh session. */
+  readonly user: string;
+  readonly systemRoot: string;
+  readonly argv: readonly string[];
+}
+
+const escaped = (text: string): string => text.replace(/[&<>]/g, (mark) => `&#${mark.charCodeAt(0)};`);
+
+/**
+ * The scheduler restarts no task that has ended. So a loop starts the agent until it exits with a last status.
+ * `schtasks /End` ends only a task's first process, the loop's parent: the loop then ends the agent and itself.
+ */
+export const keptRunning = ([node = '', ...words]: readonly string[], lastExits: readonly number[]): string[] => [
+  node,
+  '-e',
+  `const parent = process.ppid; let agent;
+  const ended = (status) => [${lastExits.join()}].includes(status) ? process.exit() : setTimeout(start, ${RESTART_MS});
+  const start = () => (agent = child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'ignore' })
+    .on('error', () => {}).on('close', ended));
+  setInterval(() => { try { process.kill(parent, 0) } catch { agent.kill(); process.exit() } }, ${PARENT_LOOK_MS});
+  start()`.replace(/\s+/g, ' '),
+  ...words,
+];
+
+/** In the user's own session, without a window or a time limit, and at normal priority, which programs inherit. */
+export function taskDefinition({ user, systemRoot, argv }: LogonTask): string {
+  const account = `<UserId>${escaped(user)}</UserId>`;
+  return `<?xml version="1.0" encoding="UTF-16"?>
+<Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
+  <Triggers><LogonTrigger>${account}</LogonTrigger></Triggers>
+  <Principals><Principal id="Author">${account}<LogonType>InteractiveToken</LogonType></Principal></Principals>
+  <Settings>
+    <MultipleInstancesPolicy>IgnoreNew</MultipleInstancesPolicy>
+    <DisallowStartIfOnBatteries>false</DisallowStartIfOnBatteries>
+    <StopIfGoingOnBatteries>false</StopIfGoingOnBatteries>
+    <ExecutionTimeLimit>PT0S</ExecutionTimeLimit>
+    <Priority>4</Priority>
+  </Settings>
+  <Actions Context="Author"><Exec>
+    <Command>${escaped(win32.join(systemRoot, 'System32', 'conhost.exe'))}</Command>
+    <Arguments>${escaped(commandLine(['--headless', ...argv]))}</Arguments>
+  </Exec></Actions>
+</Task>
+`;
+}
+
+/** Registers the task in the place of an earlier one, and starts it. */
+export async function installTask(ask: Scheduler, task: LogonTask): Promise<Outcome<'installed'>> {
+  const file = join(tmpdir(), `${task.name}.xml`);
+  await placePrivate(file, Buffer.from(`\ufeff${taskDefinition(task)}`, 'utf16le'));
+  await ask('/End', '/TN', task.name);
+  const created = await ask('/Create', '/F', '/TN', task.name, '/XML', file);
+  await unlinkIfThere(file);
+  const { code, text } = created.code === 0 ? await ask('/Run', '/TN', task.name) : created;
+  if (code !== 0) return failed(task.name, text);
+  const state = await taskState(ask, task.name);
+  if (state.kind === 'seen' && state.value === 'enabled') return ok('installed');
+  return failed(task.name, state.kind === 'unknown' ? state.because : 'it is not enabled afterwards');
+}
+
+export async function removeTask(ask: Scheduler, name: string): Promise<Outcome<'removed'>> {
+  await ask('/End', '/TN', name);
+  const { code, text } = await ask('/Delete', '/F', '/TN', name, '/HRESULT');
+  return code !== null && [0, ...NOT_FOUND].includes(code) ? ok('removed') : failed(name, text);
+}
+
+const failed = (name: string, text: string): Outcome<never> =>
+  refused(refusal('agent-install-failed', `The task ${name} could not be changed: ${text}`));

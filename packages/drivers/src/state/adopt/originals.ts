@@ -1,0 +1,107 @@
+import { existsSync } from 'node:fs';
+import { lstat, mkdir, rename, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { messageOf } from '../../system/errors.ts';
+import { SIDE_FILES } from '../../system/no-follow.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
+import type { BackupFacts } from '../backup/manifest.ts';
+import { runArchiver } from '../backup/run-archiver.ts';
+import type { Scratch } from '../backup/scratch.ts';
+import { runCopier } from '../copy/run-copier.ts';
+import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+
+/** A store, and the file or directory that holds its data outside Idunn. */
+export interface ForeignStore {
+  readonly id: string;
+  readonly kind: 'sqlite' | 'files';
+  readonly path: string;
+  readonly original: string;
+}
+
+export interface OriginalsRequest {
+  readonly id: string;
+  readonly stores: readonly ForeignStore[];
+  /** Their program still writes. Otherwise they are read as bytes, so that not even a side file appears beside them. */
+  readonly isLive: boolean;
+  /** An unfinished file elsewhere, which goes with the copy. */
+  readonly draft?: string;
+}
+
+/** Copies the originals into the layout of a state root, which lives as long as `use` runs. */
+export async function withOriginals<T>(
+  scratch: Scratch,
+  { id, stores, isLive, draft }: OriginalsRequest,
+  signal: AbortSignal,
+  use: (root: string) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  try {
+    const place = await scratch.begin(id, draft);
+    await letPass(place);
+    const root = join(place, 'state');
+    await mkdir(root, { mode: 0o700 });
+    for (const store of stores) {
+      const copy = join(place, `store-${store.id}`, 'copy');
+      await copyOriginal(store, isLive, copy, scratch.siteOf(id, signal));
+      await mkdir(dirname(join(root, store.path)), { recursive: true, mode: 0o700 });
+      await rename(join(copy, basename(store.original)), join(root, store.path));
+    }
+    return await use(root);
+  } catch (error) {
+    return refused(refusal('adopt-step-failed', `The data could not be copied: ${messageOf(error)}.`));
+  } finally {
+    await scratch.end(id);
+  }
+}
+
+async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, site: CopySite): Promise<void> {
+  const { uid, gid } = await lstat(store.original);
+  const stores = [{ id: store.id, kind: store.kind, path: basename(store.original) }];
+  const orders = { from: dirname(store.original), to, stores, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
+  const asBytes = { ...orders, as: 'root', owners: [uid] } as const;
+  await mkdir(dirname(to), { mode: 0o700 });
+  // SQLite opens files by name, so root reads a living database only with the rights of its owner.
+  const as = isLive && process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, stateGid: null } : null;
+  if (as !== null) await giveTo(dirname(to), as);
+  let copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, site);
+  await takeBack(dirname(to));
+  // A dynamic user reaches its files only through a mount of its unit.
+  if (copied.kind === 'denied' && as !== null) {
+    await removeTree(to);
+    copied = await runCopier(asBytes, site);
+  }
+  if (copied.kind === 'no-space' || copied.kind === 'too-large') {
+    throw new Error(`${store.original} has ${copied.bytes} bytes, more than is free in ${dirname(to)}`);
+  }
+  if (copied.kind !== 'copied') throw new Error(copied.because);
+  // An upload may be under way while the program lives. An encrypted database is whole in its bytes.
+  const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable' && !(isLive && kind === 'changing'));
+  if (loss !== undefined) throw new Error(`${dirname(store.original)}/${loss.text}`);
+  refuseLog(store, join(to, basename(store.original)));
+}
+
+/** A database moves as one file, and Idunn cannot apply the log of an encrypted one. */
+export function refuseLog({ kind, original }: ForeignStore, copy: string): void {
+  if (kind !== 'sqlite' || !SIDE_FILES.some((side) => existsSync(`${copy}${side}`))) return;
+  throw new Error(`${original} is encrypted and has a log beside it; name its directory with --store ID=PATH`);
+}
+
+/** Packs such a copy as a backup, reads it back, and gives it its name. Answers the bytes of its content. */
+export async function packOriginals(
+  copy: string,
+  { draft, file, facts }: { readonly draft: string; readonly file: string; readonly facts: BackupFacts },
+  site: CopySite,
+): Promise<Outcome<number>> {
+  await writeFile(draft, '', { flag: 'wx', mode: 0o600 });
+  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, site);
+  if (!packed.ok) return packed;
+  await rename(draft, file);
+  syncDirectory(dirname(file));
+  return ok(packed.value.contentBytes);
+}
+
+/** Has a helper program copy nothing, which takes as long as starting one does. */
+export const startHelper = (place: string, site: CopySite): Promise<unknown> =>
+  runCopier({ from: place, to: join(place, 'nothing'), stores: [], limitBytes: 0 }, site);

@@ -1,0 +1,111 @@
+import { execFile } from 'node:child_process';
+import { access, chmod, constants, lstat, mkdir, rename } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { pin, removeTree } from '@idunn/kernel/ownership';
+import { messageOf } from '../../system/errors.ts';
+import { SIDE_FILES } from '../../system/no-follow.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { giveEntries } from '../../system/user/tree.ts';
+import { runCopier } from '../copy/run-copier.ts';
+import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import { isThere } from '../sqlite-lease/exchange.ts';
+import { type ForeignStore, refuseLog } from './originals.ts';
+
+export interface ReturnRequest {
+  /** The same for every repeat. */
+  readonly id: string;
+  /** The state root, in which nothing writes. */
+  readonly root: string;
+  readonly stores: readonly ForeignStore[];
+  /** The users of the target. */
+  readonly owners: readonly number[];
+}
+
+/** Why this process could not put a store back in the place of its original; `null` if it could. */
+export async function whyNoWayBack({ original }: ForeignStore): Promise<Refusal | null> {
+  const above = dirname(original);
+  try {
+    await access(above, constants.W_OK | constants.X_OK);
+    const [own, directory] = [await lstat(original), await lstat(above)];
+    if (own.isDirectory() && own.dev !== directory.dev) {
+      const remedy = 'Name the databases and directories inside it with --store ID=PATH.';
+      return refusal('adopt-unsupported', `${original} is a mount point, so it could not be replaced.`, { remedy });
+    }
+    const uid = process.geteuid?.();
+    if (uid === 0 || uid === own.uid) return null;
+    return refusal('adopt-not-permitted', `${original} belongs to another user than the daemon’s.`);
+  } catch (error) {
+    return refusal('adopt-not-permitted', `The daemon could not put ${original} back: ${messageOf(error)}.`);
+  }
+}
+
+/**
+ * Puts verified copies of the stores in the place of their originals, which are kept beside them. Nobody uses either
+ * side until this has answered, so after a death it simply begins again. `after` is called after each rename.
+ */
+export async function returnStores(
+  request: ReturnRequest,
+  site: CopySite,
+  after: () => void = () => {},
+): Promise<Outcome<readonly string[]>> {
+  const { id, stores } = request;
+  try {
+    for (const store of stores) await stage(request, store, site);
+    for (const store of stores) await exchange(store, id, after);
+    return ok(stores.map((store) => keptOf(store, id)));
+  } catch (error) {
+    return refused(refusal('adopt-step-failed', `The data could not be brought back: ${messageOf(error)}.`));
+  } finally {
+    for (const store of stores) await removeTree(draftOf(store));
+  }
+}
+
+const draftOf = ({ original }: ForeignStore): string => `${original}.idunn-incoming`;
+const keptOf = ({ original }: ForeignStore, id: string): string => `${original}.before-${id}`;
+
+async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, site: CopySite): Promise<void> {
+  const draft = draftOf(store);
+  const kept = join(keptOf(store, id), basename(store.original));
+  const { uid, gid, mode } = await lstat(isThere(kept) ? kept : store.original);
+  await removeTree(draft);
+  await mkdir(draft, { mode: 0o700 });
+  const to = join(draft, 'copy');
+  const { original: _, ...declared } = store;
+  const orders = { from: root, to, stores: [declared], limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
+  const copied = await runCopier({ ...orders, as: 'root', owners: [...owners, uid] }, site);
+  if (copied.kind === 'no-space' || copied.kind === 'too-large') {
+    throw new Error(`it has ${copied.bytes} bytes, more than is free in ${dirname(draft)}`);
+  }
+  if (copied.kind !== 'copied') throw new Error(copied.because);
+  const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable');
+  if (loss !== undefined) throw new Error(`${root}/${loss.text}`);
+  refuseLog(store, join(to, store.path));
+  await using top = await pin(to);
+  if (top !== null && process.geteuid?.() === 0) await giveEntries(top, { uid, gid });
+  await chmod(join(to, store.path), mode);
+  await promisify(execFile)('sync', ['-f', draft], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+}
+
+/** The log of an original must never lie beside the new database: SQLite would apply it. */
+async function exchange(store: ForeignStore, id: string, after: () => void): Promise<void> {
+  const { kind, original, path } = store;
+  const kept = keptOf(store, id);
+  await mkdir(kept, { recursive: true, mode: 0o700 });
+  await using aside = await pin(kept);
+  if (aside?.status.isDirectory() !== true || aside.status.uid !== process.geteuid?.()) {
+    throw new Error(`${kept} is not Idunn’s own`);
+  }
+  for (const file of ['', ...(kind === 'sqlite' ? SIDE_FILES : [])].map((side) => `${original}${side}`)) {
+    if (!isThere(file)) continue;
+    const place = `${aside.path}/${basename(file)}`;
+    // Where the original is kept already, this is the copy of an earlier attempt.
+    await (isThere(place) ? removeTree(file) : rename(file, place));
+    after();
+  }
+  for (const directory of [kept, dirname(original)]) syncDirectory(directory);
+  await rename(join(draftOf(store), 'copy', path), original);
+  syncDirectory(dirname(original));
+  after();
+}

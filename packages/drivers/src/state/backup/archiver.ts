@@ -1,0 +1,30 @@
+import { writeSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { type Outcome, ok } from '@idunn/kernel';
+import { messageOf } from '../../system/errors.ts';
+import type { BackupManifest } from './manifest.ts';
+import { writeNewRows } from './new-rows.ts';
+import { NOWHERE, readArchive } from './read-archive.ts';
+import type { ArchiverAnswer, ArchiverOrders } from './run-archiver.ts';
+import { unpack } from './unpack.ts';
+import { writeArchive } from './write-archive.ts';
+
+/** Packs and unpacks backups in a process of its own, so that neither takes the daemon's time or memory. */
+async function follow(orders: ArchiverOrders): Promise<Outcome<BackupManifest | 'written'>> {
+  switch (orders.kind) {
+    case 'pack':
+      await writeArchive(orders.copy, orders.file, orders.facts);
+      return ok(await readArchive(orders.file, NOWHERE));
+    case 'unpack':
+      return unpack(orders.file, orders.to, orders.state);
+    case 'rows':
+      writeNewRows(orders.copy, orders.state, orders.row);
+      return ok('written');
+  }
+}
+
+const answer: ArchiverAnswer<unknown> = await follow(JSON.parse(await text(process.stdin)) as ArchiverOrders).then(
+  (outcome) => ({ kind: 'done', outcome }),
+  (error: unknown) => ({ kind: 'failed', because: messageOf(error) }),
+);
+writeSync(1, `${JSON.stringify(answer)}\n`);

@@ -1,0 +1,72 @@
+import { mkdirSync } from 'node:fs';
+import { open, rename, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { pinSync } from '@idunn/kernel/ownership';
+import type { StateStore } from '@idunn/release';
+import { messageOf } from '../../system/errors.ts';
+import { makeDirectory } from '../../system/files.ts';
+import { pinDirectory } from '../../system/no-follow.ts';
+import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import type { BackupFile } from './directory.ts';
+import type { BackupFacts } from './manifest.ts';
+import { runArchiver } from './run-archiver.ts';
+import type { Scratch } from './scratch.ts';
+
+export interface AssembleRequest {
+  /** Names the work's directory and its draft. */
+  readonly id: string;
+  readonly stores: readonly StateStore[];
+  /** In a directory that exists. A file of that name is replaced. */
+  readonly file: string;
+  /** Makes one store somewhere in the empty directory `work`, and answers its path. */
+  fetch(store: StateStore, work: string): Promise<Outcome<string>>;
+  /** Asked when every store is fetched. */
+  facts(): Promise<Outcome<BackupFacts>>;
+}
+
+/** Makes a backup of stores that come from elsewhere than a living state. */
+export async function assembleBackup(
+  scratch: Scratch,
+  request: AssembleRequest,
+  signal: AbortSignal,
+): Promise<Outcome<BackupFile>> {
+  const { id, file } = request;
+  const draft = join(dirname(file), `.${id}.partial`);
+  try {
+    const top = await scratch.begin(id, draft);
+    const copy = join(top, 'state');
+    await (await open(draft, 'wx', 0o600)).close();
+    await makeDirectory(copy);
+    // A store comes before those inside it.
+    for (const store of request.stores.toSorted((a, b) => a.path.length - b.path.length)) {
+      const work = join(top, 'stores', store.id);
+      await makeDirectory(work);
+      const fetched = await request.fetch(store, work);
+      if (!fetched.ok) return fetched;
+      await moveInto(copy, store.path, fetched.value);
+    }
+    const facts = await request.facts();
+    if (!facts.ok) return facts;
+    const site = scratch.siteOf(id, signal);
+    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, site);
+    if (!packed.ok) return packed;
+    await rename(draft, file);
+    syncDirectory(dirname(file));
+    return ok({ file, bytes: (await stat(file)).size, manifest: packed.value });
+  } catch (error) {
+    return refused(refusal('backup-failed', `${file} could not be made: ${messageOf(error)}.`));
+  } finally {
+    await scratch.end(id);
+  }
+}
+
+/** A program may have left a link on the way to an inner store, and it is not followed. */
+async function moveInto(copy: string, path: string, from: string): Promise<void> {
+  using above = pinDirectory(copy, dirname(path), (name) => {
+    mkdirSync(name, 0o700);
+    return pinSync(name);
+  });
+  if (above === null) throw new Error(`${copy} has gone`);
+  await rename(from, join(above.path, basename(path)));
+}

@@ -1,0 +1,84 @@
+import type { RestorePort } from '@idunn/authority';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import { messageOf } from '../../system/errors.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import type { BackupFile } from './directory.ts';
+import { withWarnings } from './manifest.ts';
+import { obstaclesTo } from './obstacles.ts';
+import { type RestoreMeans, Restorer, stateOf } from './restore.ts';
+import { Scratch } from './scratch.ts';
+import { type TakeRequest, takeBackup } from './take.ts';
+import { type VerifyRequest, verifyBackup } from './verify.ts';
+
+export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf' | 'checkSecrets'> {
+  /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
+  readonly scratch: string;
+  readonly lease: SqliteLease;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+export interface BackupDriver extends RestorePort {
+  /** For other copies of states, which are cleared away like those of backups. */
+  readonly scratch: Scratch;
+  /** Runs work on a state after the backups and restores of it that are under way. */
+  inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
+  take(request: TakeRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Checks a file as a restore would, and keeps nothing of it. */
+  check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Like `verify`, for a rehearsal, which needs no room beside the state. */
+  readonly unpack: RestorePort['verify'];
+  /** A transaction has ended. If it was a restore, what it has unpacked goes. */
+  discard(transaction: string): void;
+  /** Gives up the copies that are under way, and waits until they are cleared away. */
+  close(): Promise<void>;
+}
+
+/** Makes the driver, which first removes what a dead daemon left unfinished. */
+export function createBackupDriver({ scratch: root, timers, log, ...means }: BackupDriverOptions): BackupDriver {
+  const { lease } = means;
+  const scratch = new Scratch(root, timers);
+  const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
+  const restorer = new Restorer({ scratch, ...means });
+  const closed = new AbortController();
+  const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
+  const turns = new Map<string, Promise<unknown>>();
+
+  /** One piece of work at a time for each state, so that no backup copies half of a restore. */
+  async function inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
+    const turn = (turns.get(stateRoot) ?? swept).then(work);
+    const settled = turn.catch(() => {});
+    turns.set(stateRoot, settled);
+    await settled;
+    if (turns.get(stateRoot) === settled) turns.delete(stateRoot);
+    return turn;
+  }
+
+  return {
+    scratch,
+    inTurn,
+    take: (request, signal) =>
+      inTurn(request.state.root, () => takeBackup({ scratch, lease }, request, orClosed(signal))),
+    async check(request, signal) {
+      await swept;
+      const verified = await verifyBackup(scratch, request, orClosed(signal));
+      try {
+        if (!verified.ok) return verified;
+        const { manifest } = verified.value;
+        const obstacles = obstaclesTo(request.state, scratch.pathOf(request.id), manifest);
+        return ok({ ...verified.value, manifest: withWarnings(manifest, obstacles) });
+      } finally {
+        await scratch.end(request.id);
+      }
+    },
+    // `close` does not abort these three, and waits for them. They end with their caller's signal.
+    unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.unpack(request, signal)),
+    verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
+    replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
+    discard: (id) => void restorer.discard(id).catch((error: unknown) => log(messageOf(error))),
+    async close() {
+      closed.abort();
+      await Promise.all(turns.values());
+    },
+  };
+}

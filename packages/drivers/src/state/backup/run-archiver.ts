@@ -1,0 +1,34 @@
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { type CopySite, type Failed, runProgram } from '../../system/run-program.ts';
+import type { BackupFacts, BackupManifest } from './manifest.ts';
+import type { NewRow } from './new-rows.ts';
+
+const ARCHIVER = new URL(import.meta.url.endsWith('.ts') ? './archiver.ts' : './archiver.js', import.meta.url);
+
+export type ArchiverOrders =
+  /** Writes the empty `file`, then reads it back. */
+  | { readonly kind: 'pack'; readonly file: string; readonly copy: string; readonly facts: BackupFacts }
+  | { readonly kind: 'unpack'; readonly file: string; readonly to: string; readonly state: StateContract }
+  | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow };
+
+/** `pack` and `unpack` answer the manifest of a file whose whole content was read and found to match it. */
+export type ArchiverResult<Orders extends ArchiverOrders> = Orders['kind'] extends 'rows' ? 'written' : BackupManifest;
+
+export type ArchiverAnswer<Result> = { readonly kind: 'done'; readonly outcome: Outcome<Result> } | Failed;
+
+const FAILURES = {
+  pack: ['backup-failed', 'The backup could not be packed'],
+  unpack: ['backup-unreadable', 'The backup could not be unpacked'],
+  rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
+} as const;
+
+export async function runArchiver<Orders extends ArchiverOrders>(
+  orders: Orders,
+  site: CopySite,
+): Promise<Outcome<ArchiverResult<Orders>>> {
+  const answer = await runProgram<ArchiverAnswer<ArchiverResult<Orders>>>(ARCHIVER, orders, site);
+  if (answer.kind === 'done') return answer.outcome;
+  const [code, what] = FAILURES[orders.kind];
+  return refused(refusal(code, `${what}: ${answer.because}.`));
+}

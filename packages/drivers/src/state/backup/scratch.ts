@@ -1,0 +1,53 @@
+import { mkdir, readlink, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Timers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { letPass } from '../../system/user/give.ts';
+
+/** Copying, packing and unpacking may each take so long. */
+const LIMIT_MS = 6 * 3_600_000;
+/** A link to the unfinished file that a piece of work writes elsewhere. */
+const DRAFT_LINK = 'draft';
+
+/** One private directory for each backup or restore under way. Nothing in it outlives the daemon that made it. */
+export class Scratch {
+  readonly #root: string;
+  readonly #timers: Timers;
+
+  constructor(root: string, timers: Timers) {
+    this.#root = root;
+    this.#timers = timers;
+  }
+
+  pathOf(id: string): string {
+    return join(this.#root, id);
+  }
+
+  siteOf(id: string, signal: AbortSignal): CopySite {
+    return { activation: id, timers: this.#timers, signal, limitMs: LIMIT_MS };
+  }
+
+  /** Makes an empty directory. The file `draft` is removed with it. */
+  async begin(id: string, draft?: string): Promise<string> {
+    await makeDirectory(this.#root);
+    await letPass(this.#root);
+    await this.end(id);
+    await mkdir(this.pathOf(id), { mode: 0o700 });
+    if (draft !== undefined) await symlink(draft, join(this.pathOf(id), DRAFT_LINK));
+    return this.pathOf(id);
+  }
+
+  async end(id: string): Promise<void> {
+    const draft = await readlink(join(this.pathOf(id), DRAFT_LINK)).catch(() => null);
+    // A draft that could not be made may not be removable either.
+    if (draft !== null) await unlinkIfThere(draft).catch(() => {});
+    await removeTree(this.pathOf(id));
+  }
+
+  /** Removes what a dead daemon left. */
+  async sweep(): Promise<void> {
+    for (const id of await namesIn(this.#root)) await this.end(id);
+  }
+}

@@ -1,0 +1,154 @@
+import { existsSync } from 'node:fs';
+import { open, realpath, rename, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { LeasePort } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { LaunchContract, StateContract } from '@idunn/release';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import { namesIn } from '../../system/files.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { CopyFindings, OMISSIONS } from '../copy/findings.ts';
+import { makeCopy } from '../copy/make-copy.ts';
+import { outermost } from '../copy/stores.ts';
+import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import { isRestoring } from '../sqlite-lease/exchange.ts';
+import type { BackupFile } from './directory.ts';
+import { type BackupFacts, withWarnings } from './manifest.ts';
+import { obstaclesTo } from './obstacles.ts';
+import { runArchiver } from './run-archiver.ts';
+import type { Scratch } from './scratch.ts';
+
+const SIDE_FILE = /-(?:wal|shm|journal)$/;
+
+/** The backup is known to hold every byte of its stores. */
+export const isComplete = ({ manifest }: BackupFile): boolean =>
+  manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
+
+export interface TakeRequest {
+  /** Names the work's directory and its draft. */
+  readonly id: string;
+  readonly state: StateContract;
+  readonly launch: LaunchContract;
+  /** A new file in a directory that exists. */
+  readonly file: string;
+  /** A state of which no store exists yet is backed up too. */
+  readonly mayBeEmpty?: boolean;
+  /** Its programs may be running, and with them a database server in a store of files. */
+  readonly isLive?: boolean;
+  readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
+}
+
+export interface BackupMeans {
+  readonly scratch: Scratch;
+  readonly lease: Pick<LeasePort, 'read'>;
+}
+
+/** Copies a state while its program may write, and packs it. The file gets its name once it was read back whole. */
+export async function takeBackup(
+  { scratch, lease }: BackupMeans,
+  request: TakeRequest,
+  signal: AbortSignal,
+): Promise<Outcome<BackupFile>> {
+  const { id, file, state } = request;
+  const draft = join(dirname(file), `.${id}.partial`);
+  try {
+    const copy = join(await scratch.begin(id, draft), 'copy', 'state');
+    const unusable = await beginDraft(request, draft);
+    if (unusable !== null) return unwritable(file, unusable);
+    if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
+    if (request.mayBeEmpty !== true && !state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
+      return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
+    }
+    const site = scratch.siteOf(id, signal);
+    const facts = await copyWithFacts(lease, request, copy, site);
+    if (!facts.ok) return facts;
+    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, site);
+    if (!packed.ok) return packed;
+    if (existsSync(file)) return unwritable(file, EXISTS);
+    await rename(draft, file);
+    syncDirectory(dirname(file));
+    const manifest = withWarnings(packed.value, obstaclesTo(state, scratch.pathOf(id), packed.value));
+    return ok({ file, bytes: (await stat(file)).size, manifest });
+  } catch (error) {
+    return failed(request, messageOf(error));
+  } finally {
+    await scratch.end(id);
+  }
+}
+
+const EXISTS = 'it exists, and a backup replaces nothing';
+
+/** Makes the empty draft before any long work; answers why it cannot be made. */
+async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<string | null> {
+  if (existsSync(file)) return EXISTS;
+  try {
+    const place = join(await realpath(dirname(file)), basename(file));
+    const root = await realpath(state.root).catch(() => state.root);
+    if (place.startsWith(`${root}/`)) return 'it would lie inside the state root';
+    await (await open(draft, 'wx', 0o600)).close();
+    return null;
+  } catch (error) {
+    return isErrno(error, 'ENOENT') ? 'its directory does not exist' : messageOf(error);
+  }
+}
+
+async function copyWithFacts(
+  lease: BackupMeans['lease'],
+  request: TakeRequest,
+  copy: string,
+  site: CopySite,
+): Promise<Outcome<BackupFacts>> {
+  const { state, launch, about } = request;
+  const before = await positionOf(lease, state);
+  const copied = await makeCopy({ state, launch, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, copy, site);
+  if (copied.kind === 'no-space' || copied.kind === 'too-large') {
+    const reason = `The state has ${copied.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
+    return refused(refusal('backup-no-space', reason));
+  }
+  if (copied.kind !== 'copied') return failed(request, copied.because);
+  const position = await positionOf(lease, state);
+  if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
+  const servers = request.isLive === true ? (copied.servers ?? []) : [];
+  const { losses = [], omissions = [] } = copied;
+  const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
+  const content = {
+    stateId: state.stateId,
+    stores: [...state.stores],
+    flaws,
+    ...(flaws.length > 0 && { losses: [...losses] }),
+  };
+  const facts: BackupFacts = { schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content };
+  return ok(withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []));
+}
+
+/** What a program keeps beside its stores is in no backup. Its operator should learn that before it is needed. */
+async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
+  const declared = new Set(outermost(stores).map(({ path }) => path));
+  const found = new CopyFindings();
+  const search = async (directory: string): Promise<void> => {
+    for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
+      if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
+      if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
+      else found.add(path, OMISSIONS.undeclared);
+    }
+  };
+  await search('.');
+  return found.texts;
+}
+
+/** The lease row knows which schema was written last. A state without a row has the schema of its build. */
+async function positionOf(
+  lease: BackupMeans['lease'],
+  state: StateContract,
+): Promise<Pick<BackupFacts, 'epoch' | 'stateSchema'>> {
+  const rows = await lease.read(state);
+  const [row] = rows.kind === 'seen' ? Object.values(rows.value) : [];
+  return { epoch: row?.epoch ?? 0, stateSchema: row?.stateSchema ?? state.schema };
+}
+
+const unwritable = (file: string, because: string): Outcome<never> =>
+  refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`));
+
+const failed = ({ about }: TakeRequest, because: string): Outcome<never> =>
+  refused(refusal('backup-failed', `The state of ${about.target} could not be backed up: ${because}.`));

@@ -1,0 +1,45 @@
+import { access, constants, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import type { BackupFile } from './directory.ts';
+import { runArchiver } from './run-archiver.ts';
+import type { Scratch } from './scratch.ts';
+
+export interface VerifyRequest {
+  readonly id: string;
+  readonly file: string;
+  readonly state: StateContract;
+}
+
+/** Where a verified backup lies unpacked, until its scratch directory ends. */
+export const unpackedIn = (scratch: Scratch, id: string): string => join(scratch.pathOf(id), 'state');
+
+/** Unpacks a backup away from the state and checks all of it. A refusal leaves nothing behind. */
+export async function verifyBackup(
+  scratch: Scratch,
+  { id, file, state }: VerifyRequest,
+  signal: AbortSignal,
+): Promise<Outcome<BackupFile>> {
+  const bytes = await sizeOf(file);
+  if (!bytes.ok) return bytes;
+  await scratch.begin(id);
+  const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state } as const;
+  const unpacked = await runArchiver(orders, scratch.siteOf(id, signal));
+  if (unpacked.ok) return ok({ file, bytes: bytes.value, manifest: unpacked.value });
+  await scratch.end(id);
+  return unpacked;
+}
+
+async function sizeOf(file: string): Promise<Outcome<number>> {
+  const unreadable = (because: string): Outcome<never> =>
+    refused(refusal('backup-unreadable', `${file} cannot be read: ${because}.`));
+  try {
+    await access(file, constants.R_OK);
+    const status = await stat(file);
+    return status.isFile() ? ok(status.size) : unreadable('it is not a regular file');
+  } catch (error) {
+    return unreadable(isErrno(error, 'ENOENT') ? 'it does not exist' : messageOf(error));
+  }
+}

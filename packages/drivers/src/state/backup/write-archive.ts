@@ -1,0 +1,121 @@
+import { constants, createReadStream, readFileSync, readlinkSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { type Pack, pack } from 'tar-stream';
+import { pinDirectory } from '../../system/no-follow.ts';
+import { keptMode } from '../copy/copy-file.ts';
+import { pinSource } from '../copy/source-file.ts';
+import { holesIn, isSparse } from '../copy/sparse.ts';
+import { walk } from '../copy/walk.ts';
+import {
+  type ArchiveEntry,
+  type BackupFacts,
+  type BackupManifest,
+  ContentDigest,
+  type EntryDetails,
+  MANIFEST,
+  SPARSE,
+  STATE,
+} from './manifest.ts';
+
+/** A restore waits for the copy of what it replaces, so speed counts more than size. */
+const GZIP = { level: 1, chunkSize: 131_072 };
+/** A file up to this size is read at once, and gzip gets pieces of it: each asynchronous step is costly. */
+const PIECE_BYTES = 1_048_576;
+
+interface Source {
+  readonly entry: ArchiveEntry;
+  readonly details: EntryDetails;
+  /** Readable until the next source is asked for. */
+  readonly file: string | null;
+}
+
+/** Packs a private copy of a state into an empty file, and makes that durable. */
+export async function writeArchive(copy: string, to: string, facts: BackupFacts): Promise<void> {
+  const content = new ContentDigest();
+  let holeBytes = 0;
+  for (const { entry, details, file } of sourcesIn(copy)) {
+    content.begin(entry);
+    if (file === null) continue;
+    const chunks =
+      entry.size <= PIECE_BYTES ? [readFileSync(file)] : createReadStream(file, { highWaterMark: PIECE_BYTES });
+    for await (const chunk of chunks) {
+      content.take(chunk as Buffer);
+      if (details.isSparse) holeBytes += holesIn(chunk as Buffer);
+    }
+  }
+  const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
+  const tar = pack();
+  await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
+  const feeding = feed(tar, copy, manifest).catch((error: Error) => tar.destroy(error));
+  await pipeline(inPieces(tar as AsyncIterable<Uint8Array>), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
+    archive.writeFile(chunks),
+  );
+  await feeding;
+  await archive.sync();
+}
+
+async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<void> {
+  const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
+  tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
+  for (const { entry, details, file } of sourcesIn(copy)) {
+    const { path, linkname, ...rest } = entry;
+    const header = {
+      ...rest,
+      name: `${STATE}/${path}`,
+      ...headerOf(details),
+      ...(linkname === null ? {} : { linkname }),
+    };
+    await new Promise<void>((resolve, reject) => {
+      const done = (error?: Error | null): void => (error ? reject(error) : resolve());
+      if (file === null) tar.entry(header, done);
+      else if (entry.size <= PIECE_BYTES) tar.entry(header, readFileSync(file), done);
+      else createReadStream(file, { highWaterMark: PIECE_BYTES }).on('error', reject).pipe(tar.entry(header, done));
+    });
+  }
+  tar.finalize();
+}
+
+/** The tar library writes a time as whole seconds in 31 bits. Any other goes into an extended header. */
+function headerOf({ mtime, mode, isSparse: hasHoles }: EntryDetails): { mode: number; mtime: Date; pax?: object } {
+  const seconds = mtime.getTime() / 1_000;
+  const fits = seconds >= 0 && seconds < 2 ** 31;
+  const pax = {
+    ...(fits && Number.isInteger(seconds) ? {} : { mtime: String(seconds) }),
+    ...(hasHoles ? { comment: SPARSE } : {}),
+  };
+  // The library writes its default in the place of a mode of 0, and drops the bits of the type.
+  const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0) };
+  return Object.keys(pax).length === 0 ? plain : { ...plain, pax };
+}
+
+async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  const piece: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    piece.push(chunk);
+    bytes += chunk.length;
+    if (bytes < PIECE_BYTES) continue;
+    yield Buffer.concat(piece.splice(0));
+    bytes = 0;
+  }
+  yield Buffer.concat(piece);
+}
+
+/** Root may pack what a workload's user has copied, so everything is pinned and no link is followed. */
+function* sourcesIn(copy: string): Generator<Source> {
+  using top = pinDirectory(copy, '.');
+  if (top === null) throw new Error(`${copy} has gone`);
+  for (const { name, path, status } of walk(top)) {
+    if (path === '.') continue;
+    using file = status.isFile() ? pinSource({ name, isForeign: true }) : null;
+    const linkname = status.isSymbolicLink() ? readlinkSync(name) : null;
+    const type = status.isDirectory() ? 'directory' : linkname === null ? 'file' : 'symlink';
+    if (type === 'file' && file === null) throw new Error(`${path} is not a regular file`);
+    const mode = keptMode(status.mode, type === 'directory');
+    const entry = { path, type, mode: mode & 0o777, size: file?.status.size ?? 0, linkname } as const;
+    const details = { mtime: status.mtime, mode, isSparse: type === 'file' && isSparse(status) };
+    yield { entry, details, file: file?.path ?? null };
+  }
+}

@@ -1,0 +1,108 @@
+import { existsSync, lstatSync, mkdirSync, type Stats, statfsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { resultCodeOf } from '@idunn/kernel';
+import type { StateStore } from '@idunn/release';
+import { pinDirectory, pinFile } from '../../system/no-follow.ts';
+import { copyDatabase } from './copy-database.ts';
+import { makeLike, ownLike } from './copy-file.ts';
+import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
+import { copyTree } from './copy-tree.ts';
+import { CopyFindings, type CopyReport, newReport, WARNINGS } from './findings.ts';
+import { judgeDatabase } from './judge.ts';
+import { sourceAt } from './source-file.ts';
+import { roomOf } from './sparse.ts';
+import { outermost } from './stores.ts';
+import { walk } from './walk.ts';
+
+/** So much of a disk is left free whatever is copied. */
+export const RESERVE_BYTES = 67_108_864;
+
+/** Copies the stores of a state that are there; measures all of them, and the disk, before it writes anything. */
+export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
+  if (orders.checksOnly === true) {
+    const warnings = new CopyFindings();
+    const because = damageIn(orders.from, orders, warnings);
+    return because === null ? { kind: 'copied', bytes: 0, warnings: warnings.texts } : { kind: 'failed', because };
+  }
+  const { to, limitBytes, isKept = false } = orders;
+  const stores = outermost(orders.stores);
+  const { bytes, roomBytes } = measure(stores, orders);
+  if (bytes > limitBytes) return { kind: 'too-large', bytes };
+  const { bavail, bsize } = statfsSync(dirname(to));
+  const freeBytes = bavail * bsize;
+  if (roomBytes + RESERVE_BYTES > freeBytes) return { kind: 'no-space', bytes: roomBytes, freeBytes };
+  for (const store of stores) makeDirectory(dirname(store.path), orders);
+  const report = newReport();
+  for (const store of stores) await copyStore(store, orders, report);
+  if (!isKept) return { kind: 'copied', bytes };
+  const damage = damageIn(to, orders, report.warnings);
+  if (damage !== null) return { kind: 'failed', because: damage };
+  const [omissions, warnings, servers] = [report.omissions.texts, report.warnings.texts, report.servers.texts];
+  return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers };
+}
+
+/** The first declared database of a private copy whose file is damaged, in words; `null` if none is. */
+export function damageIn(
+  copy: string,
+  { stores, carriesLease, wasSound }: Pick<CopyOrders, 'stores' | 'carriesLease' | 'wasSound'>,
+  warnings: CopyFindings,
+): string | null {
+  for (const { kind, path } of stores) {
+    if (kind !== 'sqlite' || !existsSync(join(copy, path))) continue;
+    using directory = pinDirectory(copy, dirname(path));
+    const verdict = judgeDatabase(`${directory?.path}/${basename(path)}`, 'full', carriesLease);
+    if (verdict.kind === 'damaged') return `the database ${path} is damaged: ${verdict.because}`;
+    if (verdict.kind !== 'doubtful') continue;
+    if (wasSound === true && verdict.isCertain === true)
+      return `the rows of ${path} break its schema: ${verdict.because}`;
+    warnings.add(path, WARNINGS.doubtful, verdict.because);
+  }
+  return null;
+}
+
+function makeDirectory(path: string, orders: CopyOrders): void {
+  if (path !== '.') makeDirectory(dirname(path), orders);
+  mkdirSync(join(orders.to, path), { recursive: true, mode: 0o700 });
+  using original = pinDirectory(orders.from, path);
+  if (original !== null) ownLike(original.status, join(orders.to, path));
+}
+
+async function copyStore({ kind, path }: StateStore, orders: CopyOrders, report: CopyReport): Promise<void> {
+  const target = join(orders.to, path);
+  using directory = pinDirectory(orders.from, kind === 'files' ? path : dirname(path));
+  if (directory === null) return;
+  if (kind === 'files') return await copyTree(directory, path, orders, report);
+  const name = `${directory.path}/${basename(path)}`;
+  using database = pinFile(name);
+  if (database === null) return;
+  try {
+    await copyDatabase(sourceAt(name, orders), target, true);
+  } catch (error) {
+    // SQLite's own messages name no file.
+    if (error instanceof Error && resultCodeOf(error) !== null) error.message = `${path}: ${error.message}`;
+    throw error;
+  }
+  makeLike(database.status, target);
+}
+
+/** The sizes of all files, and the room that their copies need. Stops counting past the limit. */
+function measure(stores: readonly StateStore[], orders: CopyOrders): { bytes: number; roomBytes: number } {
+  const sum = { bytes: 0, roomBytes: 0 };
+  for (const status of entriesOf(stores, orders.from)) {
+    if (status?.isFile() !== true) continue;
+    sum.bytes += status.size;
+    sum.roomBytes += roomOf(status);
+    if (sum.bytes > orders.limitBytes) break;
+  }
+  return sum;
+}
+
+function* entriesOf(stores: readonly StateStore[], root: string): Generator<Stats | undefined> {
+  for (const { kind, path } of stores) {
+    using directory = pinDirectory(root, kind === 'files' ? path : dirname(path));
+    if (directory === null) continue;
+    const name = `${directory.path}/${basename(path)}`;
+    if (kind === 'files') for (const { status } of walk(directory)) yield status;
+    else for (const ending of ['', '-wal']) yield lstatSync(`${name}${ending}`, { throwIfNoEntry: false });
+  }
+}

@@ -1,0 +1,129 @@
+import { isUtf8 } from 'node:buffer';
+import { existsSync, mkdirSync, readlinkSync, realpathSync, rmSync, type Stats, symlinkSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { resultCodeOf } from '@idunn/kernel';
+import type { SyncPinned } from '@idunn/kernel/ownership';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import { SIDE_FILES } from '../../system/no-follow.ts';
+import { copyDatabase } from './copy-database.ts';
+import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
+import type { CopyOrders } from './copy-orders.ts';
+import { type CopyReport, OMISSIONS, WARNINGS } from './findings.ts';
+import { judgeDatabase } from './judge.ts';
+import { serverOf } from './servers.ts';
+import { beside, type SourceFile, sourceAt } from './source-file.ts';
+import { bytesAt, hasSideFile, isEncrypted, isZeros, LOGS } from './sqlite-files.ts';
+import { about, type WalkedEntry, walk } from './walk.ts';
+
+/** One store of files on its way into a copy. */
+interface TreeCopy {
+  readonly orders: CopyOrders;
+  readonly report: CopyReport;
+  /** The logs, indexes and journals of the databases that are copied already. */
+  readonly sideFiles: Set<string>;
+}
+
+/**
+ * Copies a directory as it is just then, while its program may write: a file that goes meanwhile is left out, and a
+ * SQLite database is copied at one moment. Links that lead outside are left out, unless the copy is to be kept. The
+ * report hears of everything that is not copied faithfully.
+ */
+export async function copyTree(top: SyncPinned, store: string, orders: CopyOrders, report: CopyReport): Promise<void> {
+  const tree: TreeCopy = { orders, report, sideFiles: new Set() };
+  const directories: (readonly [status: Stats, target: string])[] = [];
+  let left = orders.limitBytes;
+  for (const entry of walk(top, (odd) => report.losses.add(join(store, odd), 'odd-name'))) {
+    const { status } = entry;
+    const path = join(store, entry.path);
+    const target = join(orders.to, path);
+    left -= status.isFile() ? status.size : 0;
+    if (left < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);
+    try {
+      if (status.isDirectory()) {
+        mkdirSync(target, { mode: 0o700 });
+        directories.push([status, target]);
+      } else if (status.isSymbolicLink()) copyLink(tree, entry, path);
+      else if (status.isFile()) await copyFile(tree, entry, path);
+      else report.omissions.add(path, OMISSIONS.special);
+    } catch (error) {
+      if (!isErrno(error, 'ENOENT')) throw about(join(readlinkSync(top.path), entry.path), error);
+    }
+  }
+  for (const [status, target] of directories.toReversed()) makeLike(status, target);
+}
+
+function copyLink({ orders, report }: TreeCopy, entry: WalkedEntry, path: string): void {
+  const bytes = readlinkSync(entry.name, 'buffer');
+  const aim = bytes.toString();
+  if (orders.isKept !== true && !staysInside(aim, entry.path)) return;
+  if (!isUtf8(bytes)) return report.losses.add(path, 'odd-name', `a link to ${aim}`);
+  symlinkSync(aim, join(orders.to, path));
+  makeLike(entry.status, join(orders.to, path));
+  const leads = [orders.from, realpathSync(orders.from)].map((root) => relative(root, resolve(root, path, '..', aim)));
+  const isHeld = orders.stores.some((store) => leads.some((one) => `${one}/`.startsWith(`${store.path}/`)));
+  if (!isHeld) report.omissions.add(path, OMISSIONS.linkOut, `to ${aim}`);
+}
+
+function staysInside(aim: string, path: string): boolean {
+  const leads = join(dirname(path), aim);
+  return !isAbsolute(aim) && leads !== '..' && !leads.startsWith('../');
+}
+
+async function copyFile(tree: TreeCopy, { name, status }: WalkedEntry, path: string): Promise<void> {
+  const { orders, report } = tree;
+  const file = sourceAt(name, orders);
+  const target = join(orders.to, path);
+  const isSideFile = tree.sideFiles.delete(path);
+  if (isSideFile && (existsSync(target) || isSqlites(file))) return;
+  const server = serverOf(name, status.size);
+  if (server !== null) report.servers.add(dirname(path), server);
+  if (status.nlink > 1) report.omissions.add(path, OMISSIONS.hardLink);
+  if (keptMode(status.mode, false) !== (status.mode & 0o7777)) report.omissions.add(path, OMISSIONS.setId);
+  const isDeclared = orders.stores.some((store) => store.kind === 'sqlite' && store.path === path);
+  const copied = isDeclared ? 'database' : copySettled(file, target);
+  if (copied === 'database') {
+    await copyInnerDatabase(tree, file, path, isDeclared);
+    for (const side of SIDE_FILES) tree.sideFiles.add(`${path}${side}`);
+    return makeLike(status, target);
+  }
+  const copy = { name: target, isForeign: false };
+  // SQLite may have begun to use it meanwhile. Its journal begins with zeros until it counts.
+  if (isSideFile && (isSqlites(copy) || (copied === 'changing' && isZeros(bytesAt(copy, 8))))) return rmSync(target);
+  if (copied === 'changing') report.losses.add(path, 'changing');
+  // A log that its program begins later does not fit this copy.
+  if (isEncrypted(copy)) for (const side of LOGS) tree.sideFiles.add(`${path}${side}`);
+}
+
+/** Whether a file that is named like one of SQLite's beside a database is one. Any other is copied as it is. */
+function isSqlites(file: SourceFile): boolean {
+  const side = SIDE_FILES.find((ending) => file.name.endsWith(ending)) ?? '-wal';
+  return hasSideFile({ ...file, name: file.name.slice(0, -side.length) }, side);
+}
+
+/** A declared database is judged with the whole state. No other can fail a copy: it may be anybody's upload. */
+async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string, isDeclared: boolean): Promise<void> {
+  const { orders, report } = tree;
+  const target = join(orders.to, path);
+  let how: 'exact' | 'consistent';
+  try {
+    how = await copyDatabase(file, target, isDeclared);
+  } catch (unreadable) {
+    if (resultCodeOf(unreadable) === null) throw unreadable;
+    for (const ending of ['', ...SIDE_FILES]) rmSync(`${target}${ending}`, { force: true });
+    copyBytes(file, target);
+    for (const side of LOGS) {
+      if (hasSideFile(file, side)) copyBytes(beside(file, side), `${target}${side}`);
+    }
+    return report.losses.add(path, 'unreadable');
+  }
+  if (orders.isKept !== true || isDeclared) return;
+  try {
+    const verdict = judgeDatabase(target);
+    if (verdict.kind === 'doubtful') report.warnings.add(path, WARNINGS.doubtful, verdict.because);
+    if (verdict.kind !== 'damaged') return;
+    if (how === 'exact') report.warnings.add(path, WARNINGS.damaged, verdict.because);
+    else report.losses.add(path, 'damaged', verdict.because);
+  } catch (error) {
+    report.warnings.add(path, WARNINGS.doubtful, messageOf(error));
+  }
+}

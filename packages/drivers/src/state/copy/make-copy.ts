@@ -1,0 +1,44 @@
+import { stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
+import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/release';
+import { makeDirectory } from '../../system/files.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { chooseUser } from '../../system/user/choose.ts';
+import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
+import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
+import { runCopier } from './run-copier.ts';
+
+export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept'> {
+  readonly state: StateContract;
+  readonly launch: LaunchContract;
+}
+
+/**
+ * Has the state copied with the rights of the user that owns it. Root copies only what no user of the target can read:
+ * before the first grant, and while the program is down. The directory above the copy is ours alone afterwards.
+ */
+export async function makeCopy(
+  { state, launch, ...how }: CopyRequest,
+  to: string,
+  site: CopySite,
+): Promise<CopyAnswer> {
+  const orders = { from: state.root, to, stores: state.stores, carriesLease: state.lease !== 'file', ...how };
+  const above = dirname(to);
+  await makeDirectory(above);
+  if (!hasOwnUser(launch)) return runCopier(orders, site);
+  const { uid, gid } = await stat(state.root).catch(() => ({ uid: 0, gid: 0 }));
+  // The plan has no numbers of a dynamic user.
+  const runs = chooseUser(launch, state, []) ?? { gid, stateGid: null };
+  if (uid !== 0) {
+    const as = { ...runs, uid };
+    await letPass(dirname(above));
+    await giveTo(above, as);
+    const answer = await runCopier({ ...orders, as }, site);
+    await takeBack(above);
+    if (answer.kind !== 'denied') return answer;
+    await removeTree(to);
+  }
+  const owners = launch.identity?.users.map((user) => user.uid) ?? [];
+  return runCopier({ ...orders, as: 'root', owners }, site);
+}

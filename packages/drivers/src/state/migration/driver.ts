@@ -1,0 +1,181 @@
+import { join } from 'node:path';
+import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
+import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { logPathIn } from '../../runtime/activations/log-names.ts';
+import { messageOf } from '../../system/errors.ts';
+import { Turns } from '../../system/turns.ts';
+import { chooseUser } from '../../system/user/choose.ts';
+import { closeState, openState } from '../../system/user/door.ts';
+import { type BackupFile, backupAt } from '../backup/directory.ts';
+import { stateOf } from '../backup/restore.ts';
+import { backUpFor } from './backup.ts';
+import type { MigrationMeans } from './deps.ts';
+import { GrantBook } from './grant-store.ts';
+import { MigrationPrograms, type ProgramMeans, type ProgramsEnd } from './programs.ts';
+import { rehearseChange } from './rehearse.ts';
+import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
+import { programStepsOf } from './words.ts';
+
+export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock' | 'logs'> {
+  /** The commit that served last. */
+  readonly revisionOf: (target: string) => Promise<string | null>;
+  readonly onBackup: (backup: BackupFile) => void;
+}
+
+/** Makes the driver, which first ends the migrations that a dead daemon has left. */
+export const createMigrationDriver = (options: MigrationDriverOptions): MigrationPort => new Migrations(options);
+
+class Migrations implements MigrationPort {
+  readonly #means: MigrationDriverOptions & MigrationMeans;
+  readonly #book: GrantBook;
+  readonly #swept: Promise<unknown>;
+  readonly #turns = new Turns();
+  /** By grant, what ends the call that is under way. */
+  readonly #busy = new Map<string, AbortController>();
+
+  constructor(options: MigrationDriverOptions) {
+    const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
+    this.#means = { ...options, programs, clock: options.options.clock, logs: options.options.roots.logs };
+    this.#book = new GrantBook(options.directory);
+    this.#swept = programs.sweep().catch(() => {});
+  }
+
+  rehearse: MigrationPort['rehearse'] = (change, signal) =>
+    this.#swept.then(() => rehearseChange(this.#means, change, signal));
+
+  backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
+    const { backup, clock, directoryOf, revisionOf, onBackup } = this.#means;
+    const { target, source } = grant.plan;
+    return this.#inTurn(grant, outer, async (signal) => {
+      const use = this.#book.read(grant);
+      if (use.backup !== null) return ok(use.backup);
+      const why = await this.#whyVoid(grant);
+      if (why !== null) return isVoid(why);
+      const [directory, revision] = [await directoryOf(target), (await revisionOf(target)) ?? source.commit];
+      const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
+      if (!taken.ok) return taken;
+      const kept = { file: taken.value.file, digest: taken.value.manifest.digest };
+      await this.#book.write(grant, { backup: kept });
+      onBackup(taken.value);
+      return ok(kept);
+    });
+  }
+
+  run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
+    return this.#inTurn(grant, outer, async (signal) => {
+      const use = this.#book.read(grant);
+      if (use.status === 'spent') return this.#endOf(grant);
+      if (use.backup === null) return isVoid('no backup was taken for it');
+      const before = await backupAt(use.backup.file).then(
+        ({ manifest }) => manifest.warnings ?? [],
+        () => [],
+      );
+      // No backup copies a state that is half migrated.
+      return this.#means.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
+    });
+  }
+
+  revoke: MigrationPort['revoke'] = (grant) => {
+    this.#busy.get(grant.id)?.abort();
+    return this.#inTurn(grant, null, async () => {
+      if (this.#book.read(grant).status !== 'spent')
+        return this.#book.write(grant, { status: 'void' }).then(() => absent);
+      const end = await this.#endOf(grant);
+      return end.ok ? seen(end.value) : unknown(end.refusal.reason);
+    }).catch((error: unknown) => unknown(messageOf(error)));
+  };
+
+  /** `before`: the warnings of its backup. */
+  async #runOnce(
+    grant: MigrationGrant,
+    before: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Outcome<MigrationEnd>> {
+    const { programs, lease, backup, clock } = this.#means;
+    const { id, plan, epoch } = grant;
+    const state = stateOf(plan);
+    const runs = chooseUser(plan.launch, state, []);
+    const site = backup.scratch.siteOf(id, signal);
+    const beganMs = clock.monotonicMs();
+    const run = { id, change: grant, log: this.#logOf(grant) };
+    const steps = await programs.prepare(run);
+    const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
+    if (!steps.ok || why !== null) {
+      await programs.end(id);
+      return steps.ok ? isVoid(why ?? '') : steps;
+    }
+    await this.#book.write(grant, { status: 'spent' });
+    const failed = (detail: string): ProgramsEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const warned = (end: ProgramsEnd, after: readonly string[] = []) => {
+      const warnings = [...new Set([...before, ...after])];
+      return { ...end, ...(warnings.length > 0 && { warnings }) };
+    };
+    const migrate = async (): Promise<ProgramsEnd> => {
+      if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
+      if (steps.value.length === 0) return warned(await programs.run(run, [], signal));
+      // A migration may need its database for itself, as to change the page size.
+      await lease.release(state);
+      const opened = runs === null ? null : await openState(state, runs);
+      if (opened?.ok === false) return failed(opened.refusal.reason);
+      const account = await programs.run(run, steps.value, signal);
+      if (account.outcome !== 'succeeded') return account;
+      const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, site);
+      if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
+      return warned(account, found.warnings);
+    };
+    const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
+    return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });
+  }
+
+  /** Of a grant that is spent. */
+  async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
+    const { end } = this.#book.read(grant);
+    if (end !== null) return ok(end);
+    const output = await this.#means.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
+    // Without a program nothing was begun that could be half done.
+    const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
+    const detail = isIdle ? 'the service migrates by itself' : `the daemon ended while the migration ran${output}`;
+    return this.#close(grant, { outcome: isIdle ? 'succeeded' : 'interrupted', tookMs: 0, detail });
+  }
+
+  /** Records the end, once no process is left and no exchange is half done. A fresh root ends as its exchange did. */
+  async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
+    const { programs, lease } = this.#means;
+    const left = await programs.end(grant.id);
+    if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
+    const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
+    if (!aside.ok) return aside;
+    const state = stateOf(grant.plan);
+    const runs = chooseUser(grant.plan.launch, state, []);
+    // Ends the release: a candidate with a user of its own reads a database only while somebody has it open.
+    await lease.prepare(state);
+    // A state that cannot be closed now is closed before the next start.
+    if (runs !== null) await closeState(state, runs);
+    const detail = `the old stores are in ${aside.value}`;
+    const end = aside.value === null ? known : { ...known, outcome: 'succeeded' as const, detail };
+    await this.#book.write(grant, { end });
+    return ok(end);
+  }
+
+  async #whyVoid(grant: MigrationGrant): Promise<string | null> {
+    const { status } = this.#book.read(grant);
+    if (status !== 'open') return status === 'void' ? 'it was revoked' : 'it is spent';
+    return whyNotFenced(this.#means.lease, stateOf(grant.plan), grant.epoch);
+  }
+
+  #logOf({ id, plan }: MigrationGrant): string {
+    return logPathIn(this.#means.options.roots.logs, plan.target, id, 'migration');
+  }
+
+  #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
+    return this.#turns.take(plan.target, async () => {
+      const own = new AbortController();
+      this.#busy.set(id, own);
+      await this.#swept;
+      return act(AbortSignal.any([own.signal, outer ?? own.signal])).finally(() => this.#busy.delete(id));
+    });
+  }
+}
+
+const isVoid = (because: string): Outcome<never> =>
+  refused(refusal('migration-grant-void', `The migration was not started: ${because}.`));

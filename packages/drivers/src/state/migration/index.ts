@@ -1,0 +1,2 @@
+export { createMigrationDriver } from './driver.ts';
+export { grantFile } from './grant-store.ts';

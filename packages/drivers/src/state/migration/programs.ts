@@ -1,0 +1,248 @@
+import { appendFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { MigrationEnd, StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { ReleasePort } from '@idunn/release';
+import { type LaunchWords, launchWords } from '../../runtime/activations/launch-words.ts';
+import { LogKeeper, scrubLogs } from '../../runtime/activations/log-keeper.ts';
+import { Redactors } from '../../runtime/activations/redactors.ts';
+import { placeSecrets, rememberSecrets } from '../../runtime/activations/secrets.ts';
+import { firstLinesOf, linesOf, wholeLog } from '../../runtime/logs/failure-log.ts';
+import { ALIVE_DESCRIPTOR, giveBirth } from '../../runtime/process/launch.ts';
+import { executed } from '../../runtime/process/launched.ts';
+import { closeOutput, openOutput } from '../../runtime/process/output.ts';
+import { processFiles } from '../../runtime/process/process-files.ts';
+import { keptToCopy } from '../../runtime/process/rehearsal/exposure.ts';
+import type { FindSandbox } from '../../runtime/process/rehearsal/sandbox.ts';
+import { clearGroups, groupOf, type ProcessSite, prepareGroups } from '../../runtime/process/start.ts';
+import { stopGroup } from '../../runtime/process/stop.ts';
+import { unavailable } from '../../runtime/process/writable/namespace.ts';
+import { removeScratch } from '../../runtime/process/writable/scratch.ts';
+import { prepareView } from '../../runtime/process/writable/view.ts';
+import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../../system/files.ts';
+import { listeningPaths } from '../../system/listener.ts';
+import { gatherSecrets, variablesOf } from '../../system/secrets/gather.ts';
+import { chooseUser } from '../../system/user/choose.ts';
+import { giveTo, letPass } from '../../system/user/give.ts';
+import { openWay } from '../../system/user/way.ts';
+import { userWords } from '../../system/user/words.ts';
+import { stateOf } from '../backup/restore.ts';
+import { migrationSandbox } from './sandbox.ts';
+import { activationOf, checkSealed, type MigrationStep, programStepsOf } from './words.ts';
+
+const KILL_MS = 5_000;
+/** Last lines of the output in the account of a failure. */
+const LAST_LINES = 20;
+/** So that the account fits the record of a refusal. */
+const LINE_CHARACTERS = 2_000;
+
+export interface ProgramMeans extends ProcessSite, Pick<ReleasePort, 'installed'> {
+  /** Private, on a disk: one directory for each run whose processes may live. */
+  readonly directory: string;
+  readonly sandbox: FindSandbox;
+  readonly hidden: () => readonly string[];
+}
+
+export interface ProgramRun {
+  readonly id: string;
+  readonly change: StateChange;
+  readonly log: string;
+  /** In place of the state. */
+  readonly copy?: string;
+}
+
+type Ready = MigrationStep & { readonly words: LaunchWords; readonly around: readonly string[] };
+export type ProgramsEnd = Omit<MigrationEnd, 'tookMs'>;
+
+/** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
+export class MigrationPrograms {
+  readonly #means: ProgramMeans;
+
+  constructor(means: ProgramMeans) {
+    this.#means = means;
+  }
+
+  /** Starts nothing. Whatever it answers, `end` clears away what it has made. */
+  async prepare({ id, change, log, copy }: ProgramRun): Promise<Outcome<readonly Ready[]>> {
+    const steps = programStepsOf(change);
+    if (steps.length === 0) return ok([]);
+    const { options, machine, digests, directory } = this.#means;
+    const { target, launch } = change.plan;
+    const state = stateOf(change.plan);
+    const runs = chooseUser(launch, state, []);
+    const group = groupOf(machine, id);
+    if (group === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
+    const secrets = await gatherSecrets(launch.secrets, options);
+    if (!secrets.ok) return secrets;
+    const release = await this.#means.installed(change.release);
+    if (!release.ok) return release;
+    const sandbox = await this.#means.sandbox();
+    if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
+    // Only the sandbox keeps it from a database server.
+    if (!sandbox.ok && change.plan.transition?.releaseCommand === true) return sandbox;
+    const files = processFiles(options.roots.runtime, id);
+    const temporary = join(directory, id, 'tmp');
+    for (const made of [temporary, dirname(log)]) await makeDirectory(made);
+    await placePrivate(join(directory, id, 'run.json'), JSON.stringify({ group, log }));
+    const remembered = await rememberSecrets(options, target, id, secrets.value);
+    if (!remembered.ok) return remembered;
+    await placeSecrets(files, secrets.value);
+    await makeFifo(files.alive);
+    if (runs !== null) for (const given of [files.directory, temporary]) await giveTo(given, runs);
+    await letPass(dirname(files.directory));
+    const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
+    const asked = { release: change.release, launch, state, activation: { activation: id }, copy };
+    const writable = await prepareView(asked, runs, options);
+    if (!writable.ok) return writable;
+    const ready: Ready[] = [];
+    for (const step of steps) {
+      const isExposed = !sandbox.ok && copy !== undefined;
+      const kept = isExposed ? keptToCopy({ target, state, ...step }, secrets.value, sandbox.refusal.reason) : ok(null);
+      if (!kept.ok) return kept;
+      const shown = { state: isExposed ? { ...state, root: copy } : state, activationDirectory: files.directory };
+      const site = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
+      const filled = launchWords(site);
+      if (!filled.ok) return filled;
+      const sealed = await checkSealed(site, filled.value, release.value, digests);
+      const passable = sealed.ok ? await openWay(site, runs) : sealed;
+      if (!passable.ok) return passable;
+      const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
+      const running = await executed({ ...filled.value, environment });
+      if (!running.ok) return running;
+      const { words } = running.value;
+      const view = {
+        temporary,
+        activationDirectory: files.directory,
+        release: artifactFile('', ''),
+        writable: writable.value,
+        cwd: words.cwd,
+        state: { source: copy ?? state.root, root: state.root },
+        interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
+        hidden: this.#means.hidden(),
+        // Bubblewrap fails if one has gone by its start. Only a rehearsal can fail at no cost.
+        sockets: copy === undefined ? [] : await listeningPaths(),
+      };
+      ready.push({
+        ...step,
+        words,
+        around: [...(sandbox.ok ? migrationSandbox(sandbox.value, view) : []), ...userWords(runs)],
+      });
+    }
+    if (!sandbox.ok)
+      say(log, `not confined: it can reach the network and all that its user can. ${sandbox.refusal.reason}`);
+    return ok(ready);
+  }
+
+  /** Stops at the first step that fails. Processes may be left until `end`. */
+  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<ProgramsEnd> {
+    for (const step of steps) {
+      say(run.log, `${step.name} begins`);
+      const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
+      const left = await this.#kill(groupOf(this.#means.machine, run.id));
+      await this.#closeOutput(run.id);
+      if (fault === null && left === null) continue;
+      const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
+      const output = await this.lastWords(run);
+      say(run.log, detail);
+      return { outcome: signal.aborted ? 'interrupted' : 'failed', detail: `${detail}${output}` };
+    }
+    if (steps.length > 0) say(run.log, 'it has ended');
+    return { outcome: 'succeeded', detail: steps.length === 0 ? 'the service migrates by itself' : 'exit code 0' };
+  }
+
+  /** The begin and the end of the output, without secrets, to follow a sentence. */
+  async lastWords({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
+    const lines = linesOf(await this.output({ id, log })).filter((line) => !line.startsWith(OURS));
+    if (lines.length === 0) return '';
+    const first = firstLinesOf(lines, LAST_LINES);
+    const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
+    return `; ${begin}its last lines:\n${quoted(lines.slice(-LAST_LINES))}`;
+  }
+
+  /** Without secrets. */
+  async output({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
+    return wholeLog(log, await this.#redactors().of(id));
+  }
+
+  /** Sees every process of a run gone, then removes what it was given. Answers why not. */
+  async end(id: string): Promise<string | null> {
+    const { options, machine, directory } = this.#means;
+    const noted = readOwnIfThere(join(directory, id, 'run.json'));
+    if (noted !== null) {
+      const { group, log } = JSON.parse(noted) as { readonly group: string; readonly log: string };
+      const left = await this.#kill(group);
+      if (left !== null) return left;
+      clearGroups(id, machine, group, options.fleet);
+      await this.#closeOutput(id);
+      await scrubLogs(log, await this.#redactors().known(id));
+      await this.#redactors().forget(id);
+    }
+    const files = processFiles(options.roots.runtime, id);
+    await removeScratch(options.roots, id);
+    for (const path of [files.directory, files.own, join(directory, id)]) await removeTree(path);
+    return null;
+  }
+
+  /** Ends what a dead daemon has left. What outlives this is met again by its grant. */
+  async sweep(): Promise<void> {
+    for (const id of await namesIn(this.#means.directory)) await this.end(id);
+  }
+
+  /** Answers how it failed. */
+  async #step({ id, log }: ProgramRun, step: Ready, signal: AbortSignal): Promise<string | null> {
+    const { options, machine } = this.#means;
+    const { launch, words, timeoutMs } = step;
+    const limited = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
+    if (!limited.ok) return `did not start: ${limited.refusal.reason}`;
+    const { groups } = limited.value;
+    const wrapper = [...limited.value.wrapper, ...step.around];
+    const files = processFiles(options.roots.runtime, id);
+    using output = await openOutput(files, log, options);
+    const child = await giveBirth({ words, files, stdio: output.stdio, groups, wrapper, aliveAt: ALIVE_DESCRIPTOR });
+    if (!child.ok) return `did not start: ${child.refusal.reason}`;
+    const { promise, resolve } = Promise.withResolvers<string | null>();
+    const withdrawn = (): void => resolve('was withdrawn');
+    const logs = new LogKeeper(options.timers);
+    const limits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
+    logs.keep(log, limits);
+    child.value.ref();
+    child.value.once('exit', (code, name) =>
+      resolve(code === 0 ? null : `ended with ${code === null ? name : `exit code ${code}`}`),
+    );
+    const late = `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
+    const cancel = options.timers.after(timeoutMs, () => resolve(late));
+    signal.addEventListener('abort', withdrawn);
+    if (signal.aborted) withdrawn();
+    return promise.finally(() => {
+      cancel();
+      signal.removeEventListener('abort', withdrawn);
+      logs.finish(log, limits);
+    });
+  }
+
+  async #kill(group: string | null): Promise<string | null> {
+    const { options, machine } = this.#means;
+    const unified = machine.hierarchies.find(({ name }) => name === 'unified');
+    if (unified === undefined || group === null) return 'the control group hierarchy is not mounted any more';
+    const site = { from: machine.from, timers: options.timers, killMs: KILL_MS };
+    const stopped = await stopGroup(join(unified.mount, group), 0, site);
+    return stopped.kind === 'unknown' ? stopped.because : null;
+  }
+
+  #closeOutput(id: string): Promise<void> {
+    const { roots, timers } = this.#means.options;
+    return closeOutput(processFiles(roots.runtime, id), timers);
+  }
+
+  #redactors(): Redactors {
+    const { roots, secretStore } = this.#means.options;
+    return new Redactors(roots.runtime, secretStore?.given);
+  }
+}
+
+const quoted = (lines: readonly string[]): string =>
+  lines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS).toWellFormed()}`).join('\n');
+
+const OURS = 'idunn: ';
+const say = (log: string, text: string): void => appendFileSync(log, `${OURS}${text}\n`, { mode: 0o600 });

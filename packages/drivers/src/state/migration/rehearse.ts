@@ -1,0 +1,117 @@
+import { randomUUID } from 'node:crypto';
+import { access, constants } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { withKeptLog } from '../../runtime/logs/failure-log.ts';
+import { withDatabaseHint } from '../../runtime/process/rehearsal/outside-stores.ts';
+import { messageOf } from '../../system/errors.ts';
+import { makeDirectory } from '../../system/files.ts';
+import { chooseUser } from '../../system/user/choose.ts';
+import { giveTo, letPass } from '../../system/user/give.ts';
+import { stateOf } from '../backup/restore.ts';
+import { runArchiver } from '../backup/run-archiver.ts';
+import { unpackedIn } from '../backup/verify.ts';
+import { backUpFor } from './backup.ts';
+import type { MigrationMeans } from './deps.ts';
+import { checkStores } from './stores.ts';
+
+/** Of the copy's lease rows. */
+const EPOCH = 1;
+
+const MEND_COMMAND =
+  'Mend the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
+  '[release_command] out and run the command by idunn exec.';
+
+/**
+ * Takes a backup, unpacks it as the way back would, migrates that copy and starts a gated program on it. The expected
+ * gap is the time of the parts that will lie between fence and grant.
+ */
+export async function rehearseChange(
+  means: MigrationMeans,
+  change: StateChange,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup, clock } = means;
+  const { plan, release, from } = change;
+  const { target, launch, health, rehearsal } = plan;
+  const state = stateOf(plan);
+  const directory = await means.directoryOf(target);
+  const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
+  if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
+  let expectedGapMs = 0;
+  const timed = async <T>(work: () => Promise<T>): Promise<T> => {
+    const beganMs = clock.monotonicMs();
+    return work().finally(() => (expectedGapMs += clock.monotonicMs() - beganMs));
+  };
+  const id = `rehearsal-${randomUUID()}`;
+  const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
+  try {
+    const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
+    const taken = await timed(() => backUpFor(backup, { plan, from, keepsSchema: false }, order, signal));
+    if (!taken.ok) return taken;
+    // The row of a state that nobody wrote may say the schema of an earlier candidate.
+    const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
+    const unpacked = await backup.unpack({ id, plan: accepting, file: taken.value.file }, signal);
+    if (!unpacked.ok) return unpacked;
+    const isFresh = change.migrations.length === 0;
+    const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
+    await makeDirectory(copy);
+    const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
+    const migrated = await onCopy(means, run, timed, signal);
+    if (!migrated.ok) return migrated;
+    if (rehearsal !== null) {
+      const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
+      const started = await timed(() => means.rehearse(request, signal));
+      if (!started.ok) return started;
+      if (started.value !== 'passed') return ok({ ...started.value, expectedGapMs: Math.ceil(expectedGapMs) });
+    }
+    return ok({ expectedGapMs: Math.ceil(expectedGapMs) });
+  } finally {
+    for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+    backup.discard(id);
+  }
+}
+
+async function onCopy(
+  { programs, backup: { scratch }, lease, logs }: MigrationMeans,
+  run: {
+    readonly id: string;
+    readonly change: StateChange;
+    readonly copy: string;
+    readonly log: string;
+    readonly wasSound: boolean;
+  },
+  timed: <T>(work: () => Promise<T>) => Promise<T>,
+  signal: AbortSignal,
+): Promise<Outcome<'migrated'>> {
+  const { id, change, copy, wasSound } = run;
+  const { plan, from: stateSchema } = change;
+  const state = { ...stateOf(plan), root: copy };
+  const site = scratch.siteOf(id, signal);
+  const failed = async (because: string): Promise<Outcome<never>> => {
+    const { target, transition } = plan;
+    const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};
+    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${target}, ${because}`, more);
+    const text = signal.aborted ? '' : await programs.output(run);
+    return refused(await withKeptLog(withDatabaseHint(why, text), { logs, target, part: 'rehearsal', text }));
+  };
+  const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, site);
+  if (!rows.ok) return rows;
+  const runs = chooseUser(plan.launch, state, []);
+  if (runs !== null) await giveTo(copy, runs);
+  await letPass(scratch.pathOf(id));
+  try {
+    const steps = await timed(() => programs.prepare(run));
+    if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
+    const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
+    if (outcome !== 'succeeded') return await failed(detail);
+    const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, site));
+    return 'broken' in found
+      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
+      : ok('migrated');
+  } finally {
+    await lease.release(state);
+    await programs.end(id);
+  }
+}

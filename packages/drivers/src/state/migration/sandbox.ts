@@ -1,0 +1,86 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { READ_ONLY_MACHINE } from '../../runtime/process/rehearsal/sandbox.ts';
+import { type View, viewWords } from '../../runtime/process/writable/mounts.ts';
+
+/** What a migration sees. All paths are absolute. */
+export interface MigrationSight {
+  /** The state, or its copy, and the path under which it is shown. */
+  readonly state: { readonly source: string; readonly root: string };
+  /** Holds the files of its secrets. */
+  readonly activationDirectory: string;
+  /** On a disk, because SQLite sorts a large index there. */
+  readonly temporary: string;
+  readonly release: string;
+  /** The writable paths in the release. */
+  readonly writable: View | null;
+  /** The machine's own interpreter, if one runs it. */
+  readonly interpreter: string | null;
+  /** Idunn's own directories, all states, and the files of secrets. */
+  readonly hidden: readonly string[];
+  /** Paths on which servers listen. They are covered one by one, unless their directory is. */
+  readonly sockets: readonly string[];
+  readonly cwd: string;
+}
+
+type Mount = readonly [path: string, words: readonly string[]];
+
+const TEMPORARY = ['/tmp', '/var/tmp'];
+/** Where servers keep their sockets. MySQL on Fedora and its relatives has it beside its data. */
+const SOCKETS = ['/run', '/var/lib/mysql'];
+
+/** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
+export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
+  const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
+  const replaced = [...covered, '/dev', ...namesOf(view.state.root)];
+  const sockets = view.sockets.flatMap(socketAt).filter((path) => !replaced.some((over) => isBelow(path, over)));
+  const show = (path: string): Mount => [path, ['--ro-bind', path, path]];
+  const mounts: readonly Mount[] = [
+    ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),
+    ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
+    ...interpreterPaths(view.interpreter, covered).map(show),
+    ...namesOf(view.release).map(show),
+    ...namesOf(view.activationDirectory).map(show),
+    ...namesOf(view.state.root).map((path): Mount => [path, ['--bind', view.state.source, path]]),
+  ];
+  return [
+    [bubblewrap, '--unshare-net', '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
+    READ_ONLY_MACHINE,
+    // The deeper mount wins, and of two at one path the later.
+    ...mounts.toSorted(([a], [b]) => a.length - b.length).map(([, words]) => words),
+    namesOf(view.release).flatMap((release) => viewWords(view.writable, release)),
+    ['--chdir', view.cwd, '--'],
+  ].flat();
+
+  /** A link in a covered directory is gone, so the path that leads through it needs a mount of its own. */
+  function namesOf(path: string): readonly string[] {
+    return [...new Set([realpathSync(path), ...(covered.some((over) => isBelow(path, over)) ? [path] : [])])];
+  }
+}
+
+/** The real path of a socket. One that is gone, or that Idunn cannot reach, is out of the program's reach too. */
+function socketAt(path: string): readonly string[] {
+  try {
+    return statSync(path).isSocket() ? [realpathSync(path)] : [];
+  } catch {
+    return [];
+  }
+}
+
+function cover(path: string, temporary: string): readonly string[] {
+  if (TEMPORARY.includes(path)) return ['--bind', temporary, path];
+  return statSync(path).isDirectory() ? ['--tmpfs', path] : ['--ro-bind', '/dev/null', path];
+}
+
+/** An interpreter in a covered directory is shown with the directory above its own, where its libraries are. */
+function interpreterPaths(interpreter: string | null, covered: readonly string[]): readonly string[] {
+  const files = interpreter === null ? [] : [...new Set([interpreter, realpathSync(interpreter)])];
+  return files.flatMap((file) => {
+    const over = covered.filter((path) => isBelow(file, path));
+    const prefix = dirname(dirname(file));
+    if (over.length === 0) return [];
+    return over.every((path) => isBelow(prefix, path)) ? prefix : file;
+  });
+}
+
+const isBelow = (path: string, directory: string): boolean => path.startsWith(`${directory}/`);

@@ -1,0 +1,100 @@
+import { execFile } from 'node:child_process';
+import { realpath } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { MigrationGrant } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { hasOwnUser, type StateContract } from '@idunn/release';
+import { SIDE_FILES } from '../../system/no-follow.ts';
+import type { CopySite } from '../../system/run-program.ts';
+import { takeBack } from '../../system/user/give.ts';
+import type { RunsAs } from '../../system/user/words.ts';
+import { whyImmovable } from '../backup/movable.ts';
+import { carry, stateOf } from '../backup/restore.ts';
+import { runArchiver } from '../backup/run-archiver.ts';
+import { runCopier } from '../copy/run-copier.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
+import type { MigrationMeans } from './deps.ts';
+
+/** Why the lease does not name nobody under this epoch; `null` if it does. */
+export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+  const rows = await lease.read(state);
+  if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
+  const other = Object.values(rows.value).find(
+    (row) => row.epoch !== epoch || row.activation !== null || row.stateId !== state.stateId,
+  );
+  return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under epoch ${other.epoch}`;
+}
+
+interface MigratedStores {
+  readonly epoch: number;
+  readonly runs: RunsAs | null;
+  /** The backup before the run had no warning. */
+  readonly wasSound: boolean;
+}
+
+/** What a migration's program has broken in the stores, or else the warnings of their databases. */
+export async function checkStores(
+  lease: SqliteLease,
+  state: StateContract,
+  { epoch, runs, wasSound }: MigratedStores,
+  site: CopySite,
+): Promise<{ readonly broken: string } | { readonly warnings: readonly string[] }> {
+  const known = { stores: state.stores, carriesLease: state.lease !== 'file', wasSound };
+  const orders = { from: state.root, to: '', limitBytes: 0, checksOnly: true, ...known, ...(runs && { as: runs }) };
+  const checked = await runCopier(orders, site);
+  const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, epoch);
+  return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
+}
+
+/** `null` if the lease is as it was, and the stores are durable then. */
+async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+  const { root, stores } = state;
+  const unfenced = await whyNotFenced(lease, state, epoch);
+  if (unfenced !== null) return unfenced;
+  const usable = await lease.prepare(state);
+  if (!usable.ok) return usable.refusal.reason.replace(/\.$/, '');
+  const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
+  // One call for the whole file system is far quicker than one for each file of a directory.
+  const isTree = stores.some(({ kind }) => kind === 'files');
+  const words = [...(isTree ? ['-f'] : []), ...files.map((path) => join(root, path)).filter(isThere)];
+  await promisify(execFile)('sync', words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  return null;
+}
+
+/** Exchanges the stores for empty ones, by the renames of a restore. Answers why not. */
+export async function setAside(
+  { lease, backup: { scratch } }: MigrationMeans,
+  grant: MigrationGrant,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const { id, plan, epoch, from: stateSchema } = grant;
+  const state = stateOf(plan);
+  const immovable = whyImmovable(state);
+  if (immovable !== null) return immovable.reason;
+  const claim = await lease.readClaim(state);
+  if (claim.kind !== 'seen') return 'the owner claim cannot be read';
+  const copy = join(await scratch.begin(id), 'state');
+  try {
+    const orders = { kind: 'rows', copy, state, row: { epoch, stateSchema } } as const;
+    const written = await runArchiver(orders, scratch.siteOf(id, signal));
+    if (!written.ok) return written.refusal.reason;
+    if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
+    await removeTree(join(state.root, INCOMING));
+    await carry(copy, join(state.root, INCOMING), id);
+  } finally {
+    await scratch.end(id);
+  }
+  const exchanged = await lease.exchange(state, { id, claim: claim.value, over: null, keepsOld: true });
+  return exchanged.ok ? null : exchanged.refusal.reason;
+}
+
+/** Finishes an exchange that has begun. Answers where the old stores are; `null` if they are still in their place. */
+export async function finishAside(lease: SqliteLease, { id, plan }: MigrationGrant): Promise<Outcome<string | null>> {
+  const state = stateOf(plan);
+  const finished = await lease.finishExchange(state, { id, keepsOld: true });
+  if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
+  return finished.ok ? ok(finished.value ? replacedIn(state, id) : null) : finished;
+}

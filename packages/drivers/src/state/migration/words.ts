@@ -1,0 +1,59 @@
+import type { StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Activation } from '@idunn/readiness';
+import { companionLaunch, type LaunchContract, type SealedRelease, sealedProgram } from '@idunn/release';
+import type { LaunchSite, LaunchWords } from '../../runtime/activations/launch-words.ts';
+import type { FileDigests } from '../../runtime/process/file-digests.ts';
+import { messageOf } from '../../system/errors.ts';
+
+/** One migration that has a program: the service's launch contract, with that program in it. */
+export interface MigrationStep {
+  readonly name: string;
+  readonly launch: LaunchContract;
+  readonly timeoutMs: number;
+}
+
+export function programStepsOf({ plan, migrations }: StateChange): readonly MigrationStep[] {
+  return migrations.flatMap((place) => {
+    const migration = plan.transition?.migrations[place];
+    if (migration === undefined) throw new TypeError(`the plan has no migration ${place}`);
+    const { run, to, timeoutMs } = migration;
+    const standing = plan.transition?.releaseCommand === true ? 'the release command' : 'the migration';
+    const name = place === plan.transition?.everyRelease ? standing : `the migration to ${to}`;
+    return run === null ? [] : [{ name, launch: companionLaunch(plan.launch, run), timeoutMs }];
+  });
+}
+
+/** Fills slots only. The service's variables may name an endpoint, which a migration does not have. */
+export function activationOf({ plan: { target, launch }, release }: StateChange, id: string): Activation {
+  const { endpoint } = launch;
+  return {
+    schema: 'idunn.activation/v1',
+    activation: id,
+    incarnation: `${target}@${release}`,
+    target,
+    publicKey: '',
+    keyId: '',
+    endpoint: endpoint && { host: endpoint.host, port: endpoint.fromPort },
+  };
+}
+
+/** I2: the file that is executed, and the one that an interpreter runs, are the sealed ones. */
+export async function checkSealed(
+  { launch }: LaunchSite,
+  { argv: [executable], entry }: LaunchWords,
+  { target, artifacts }: SealedRelease,
+  digests: FileDigests,
+): Promise<Outcome<'sealed'>> {
+  const sealed = sealedProgram({ target, launch }, artifacts);
+  if (!sealed.ok) return sealed;
+  const files = [[executable, sealed.value.executableDigest] as const, [entry, sealed.value.entry?.digest] as const];
+  for (const [file, digest] of files) {
+    if (file === null) continue;
+    const fault = await digests
+      .of(file)
+      .then((found) => (found.digest === digest ? null : 'it has changed'), messageOf);
+    if (fault !== null) return refused(refusal('migration-not-sealed', `${file} cannot run the migration: ${fault}.`));
+  }
+  return ok('sealed');
+}

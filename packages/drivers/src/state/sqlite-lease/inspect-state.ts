@@ -1,0 +1,35 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { leaseCarriers, OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { readClaimFile } from './claim-file.ts';
+import { isRestoring } from './exchange.ts';
+import { inspectDirectory, inspectStore } from './store-file.ts';
+
+/**
+ * Looks at every store of a state, and answers the ids of the databases with a lease row whose file is there. Refused
+ * during a restore, and when a store is unfit, bears a name of Idunn's own, or carried a row before and is missing.
+ * Nothing is made.
+ */
+export function inspectState(state: StateContract): Outcome<ReadonlySet<string>> {
+  if (isRestoring(state))
+    return refused(refusal('restore-unfinished', `A restore is exchanging the stores in ${state.root}.`));
+  const there = new Set<string>();
+  const claim = readClaimFile(state.root);
+  for (const store of state.stores) {
+    if (store.path.startsWith(OWN_FILES)) {
+      return refused(refusal('store-not-plain', `The store ${store.path}: its name is reserved for Idunn.`));
+    }
+    const inspect = store.kind === 'files' ? inspectDirectory : inspectStore;
+    const inspected = inspect(state.root, store.path);
+    if (!inspected.ok) return inspected;
+  }
+  for (const carrier of leaseCarriers(state)) {
+    const inspected = inspectStore(state.root, carrier.path);
+    if (!inspected.ok) return inspected;
+    if (inspected.value === 'there') there.add(carrier.id);
+    else if (claim.kind === 'seen' && claim.value.stores.includes(carrier.id)) {
+      return refused(refusal('store-missing', `The store ${carrier.id} of ${state.stateId} is missing.`));
+    }
+  }
+  return ok(there);
+}

@@ -1,0 +1,123 @@
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Marking, StateSight } from '@idunn/authority';
+import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { isErrno, messageOf } from '../../system/errors.ts';
+import { leaseCarriers } from '../../system/user/lease-carriers.ts';
+import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
+import { isRestoring } from './exchange.ts';
+import { MARKER_FILE, readMarker, type StateMarker, writeMarker } from './marker-file.ts';
+import { identityOf, statusOf, surveyStore } from './store-survey.ts';
+
+const REMEMBERED_ROOTS = 10_000;
+const RESTORING = 'a restore is exchanging its stores';
+
+interface LastLook {
+  readonly print: string;
+  readonly sight: StateSight;
+  readonly isSettled: boolean;
+}
+
+/** Looks at state roots. One that has not changed costs a `stat` for itself, its marker and each store. */
+export class StateLooks {
+  readonly #last = new Map<string, LastLook>();
+
+  look(state: StateContract): Evidence<StateSight> {
+    try {
+      const print = printOf(state);
+      if (print === null) return absent;
+      const last = this.#last.get(state.root);
+      if (last?.print === print && last.isSettled) return seen(last.sight);
+      if (isRestoring(state)) return unknown(RESTORING);
+      const { sight } = survey(state);
+      if (this.#last.size >= REMEMBERED_ROOTS) this.#last.clear();
+      // File times are coarse, so a change just after the first look may leave the print as it is.
+      this.#last.set(state.root, { print, sight, isSettled: last?.print === print && sight.lacks.length === 0 });
+      return seen(sight);
+    } catch (error) {
+      return isErrno(error, 'ENOTDIR') ? absent : unknown(messageOf(error));
+    }
+  }
+}
+
+/** Changes with whatever bears on a sight, and not with a write to a database. `null`: the root is missing. */
+function printOf({ root, stores }: StateContract): string | null {
+  const top = statSync(root, { bigint: true, throwIfNoEntry: false });
+  if (top?.isDirectory() !== true) return null;
+  const parts = [{ kind: 'marker', path: MARKER_FILE }, ...stores].map(({ kind, path }) => {
+    const status = kind === 'postgres' ? undefined : statusOf(join(root, path));
+    return [
+      path,
+      status?.dev,
+      status?.ino,
+      status?.birthtimeNs,
+      kind === 'sqlite' ? status?.size === 0n : status?.ctimeNs,
+    ];
+  });
+  return [top.dev, top.ino, top.ctimeNs, ...parts].join();
+}
+
+interface Survey {
+  readonly sight: StateSight;
+  /** What the marker would say now. */
+  readonly stores: StateMarker['stores'];
+  readonly run: string;
+}
+
+function survey({ root, stores: declared }: StateContract): Survey {
+  const top = statSync(root, { bigint: true });
+  const [marker, claim] = [readMarker(root), readClaimFile(root)];
+  if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
+  const local = declared.filter(({ kind }) => kind !== 'postgres');
+  const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
+  const run = `${identityOf(top, top)}@${epoch}`;
+  const surveyed = { root, status: top, isInUse: marker?.run === run };
+  const found = local.map((store) => ({ ...store, ...surveyStore(surveyed, store, marker?.stores[store.path]) }));
+  // Stores that only another build declares keep their notes, because that build may come back.
+  const others = Object.entries(marker?.stores ?? {}).filter(
+    ([path]) => local.every((store) => store.path !== path) && statusOf(join(root, path)) !== undefined,
+  );
+  const notes = found.flatMap(({ path, note }) => (note === undefined ? [] : [[path, note] as const]));
+  const places = found.flatMap(({ path, place }) => (place === undefined ? [] : [[path, place] as const]));
+  const stores = Object.fromEntries([...others, ...notes]);
+  const sight = {
+    id: marker?.id ?? null,
+    owner: claim.kind === 'seen' ? `${claim.value.fleet}/${claim.value.target}` : null,
+    epoch,
+    hasStores: local.length === 0 || found.some(({ exists }) => exists),
+    lacks: found.flatMap(({ lack }) => lack ?? []),
+    places: { '.': `${top.dev}:${top.ino}`, ...Object.fromEntries(places) },
+    isOutdated: marker === null || !isDeepStrictEqual(stores, marker.stores),
+    isInUse: surveyed.isInUse,
+  };
+  return { sight, stores, run };
+}
+
+/** As `idunn init` makes it: a workload with a user of its own passes through the directories above. */
+function makeRoot(path: string, mode = 0o700): void {
+  if (statusOf(path) !== undefined) return;
+  makeRoot(dirname(path), 0o711);
+  mkdirSync(path, { mode });
+  chmodSync(path, mode);
+  syncDirectory(dirname(path));
+}
+
+export function markState(state: StateContract, marking: Marking): Outcome<string> {
+  const { root } = state;
+  try {
+    if (isRestoring(state)) throw new Error(RESTORING);
+    if (marking === 'anew') makeRoot(root);
+    // The claim lists the databases that had a row, and none of those would be made again.
+    const isRowGone = (): boolean => leaseCarriers(state).some(({ path }) => !statusOf(join(root, path))?.size);
+    if (marking === 'anew' && isRowGone()) dropOwnerClaim(root);
+    const { sight, stores, run } = survey(state);
+    const isInUse = marking === 'update' ? sight.isInUse : marking === 'running';
+    const isCurrent = !sight.isOutdated && isInUse === sight.isInUse;
+    const stays = isCurrent || (marking !== 'accept' && marking !== 'anew' && sight.lacks.length > 0);
+    return ok(stays && sight.id !== null ? sight.id : writeMarker(root, sight.id, stores, isInUse ? run : undefined));
+  } catch (error) {
+    return refused(refusal('store-unusable', `${join(root, MARKER_FILE)} cannot be written: ${messageOf(error)}.`));
+  }
+}

@@ -1,0 +1,105 @@
+import { type BigIntStats, lstatSync, opendirSync, readFileSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { ON_WINDOWS } from '@idunn/kernel';
+import type { StateStore } from '@idunn/release';
+import { isErrno } from '../../system/errors.ts';
+import type { StoreNote } from './marker-file.ts';
+import { parseMounts } from './mounts.ts';
+
+/** So many names of a directory are noted, to know it again on another disk. */
+const NAMES_LIMIT = 8;
+
+interface StoreSurvey {
+  readonly exists: boolean;
+  /** Absent while the store has no content. */
+  readonly note?: StoreNote;
+  /** What has become of the content that it had. */
+  readonly lack?: string;
+  /** Of a directory: the mount that it is, or that it is none. */
+  readonly place?: string;
+}
+
+export function statusOf(path: string): BigIntStats | undefined {
+  try {
+    return lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  } catch (error) {
+    if (isErrno(error, 'ENOTDIR')) return undefined;
+    throw error;
+  }
+}
+
+export interface SurveyedRoot {
+  readonly root: string;
+  readonly status: BigIntStats;
+  /** The notes are of the program that runs now, or ran until one of its stores went. */
+  readonly isInUse: boolean;
+}
+
+/**
+ * Inode numbers are reused at once, so the birth time counts too. Where the system has none, Node gives the time of the
+ * last change in its place. The root shows that: it has changed since its birth.
+ */
+export const identityOf = (status: BigIntStats, root: BigIntStats): string =>
+  root.birthtimeNs === root.ctimeNs ? `${status.ino}` : `${status.ino}:${status.birthtimeNs}`;
+
+/** Compares one store with what the marker noted of it. */
+export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNote | undefined): StoreSurvey {
+  const path = join(top.root, store.path);
+  const status = statusOf(path);
+  if (status === undefined) return { exists: false, ...(noted && { lack: `${path} is missing` }) };
+  if (store.kind === 'files' && status.isDirectory()) {
+    try {
+      return surveyDirectory(path, status, noted?.directory);
+    } catch (error) {
+      // A user of a rootless container may keep the daemon out. Then it is only known that the directory is there.
+      if (isErrno(error, 'EACCES')) return { exists: true, note: noted ?? {} };
+      throw error;
+    }
+  }
+  if (status.size === 0n) return { exists: true, ...(noted && { lack: `${path} is an empty file, and had content` }) };
+  if (store.kind !== 'sqlite') return { exists: true, note: {} };
+  const file = identityOf(status, top.status);
+  const isReplaced = top.isInUse && (noted?.file ?? file) !== file;
+  const lack = `${path} was replaced by another file while the program ran (--new-state goes on with that file)`;
+  return { exists: true, note: { file }, ...(isReplaced && { lack }) };
+}
+
+/**
+ * A program may delete its own files, and even make their directory anew. It cannot mount or unmount. So the files
+ * count as gone only if a mount came or went, and took every noted name with it.
+ */
+function surveyDirectory(path: string, status: BigIntStats, noted: StoreNote['directory']): StoreSurvey {
+  const identity = `${status.ino}:${status.birthtimeNs}`;
+  const isMount = isMountPoint(path);
+  const place = isMount ? `${status.dev}:${status.ino}` : 'no mount';
+  const isKept = noted?.names.some((name) => statusOf(join(path, name)) !== undefined) === true;
+  const isRemounted = noted !== undefined && (isMount || noted.isMount) && noted.identity !== identity;
+  if (isRemounted && !isKept) {
+    const how = isMount ? 'has another disk mounted on it' : 'was a mount point and is none now';
+    return { exists: true, place, lack: `${path} ${how}, without the files that it had` };
+  }
+  // The noted names stay while any is there, so that a busy directory does not have the marker written all the time.
+  const names = noted !== undefined && isKept ? noted.names : firstNames(path);
+  return { exists: true, place, ...(names.length > 0 && { note: { directory: { identity, isMount, names } } }) };
+}
+
+function firstNames(path: string): string[] {
+  const names: string[] = [];
+  const directory = opendirSync(path);
+  try {
+    for (let entry = directory.readSync(); entry !== null && names.length < NAMES_LIMIT; entry = directory.readSync()) {
+      // A new file system has the first. A name that is not UTF-8 could not be found again.
+      if (entry.name !== 'lost+found' && !entry.name.includes('\uFFFD')) names.push(entry.name);
+    }
+  } finally {
+    directory.closeSync();
+  }
+  return names;
+}
+
+/** A bind mount has the device of its source, so only the table of mounts tells. */
+function isMountPoint(path: string): boolean {
+  if (ON_WINDOWS) return false;
+  const real = realpathSync(path);
+  return parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).some(({ point }) => point === real);
+}

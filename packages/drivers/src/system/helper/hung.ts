@@ -1,0 +1,39 @@
+import { connect } from 'node:net';
+import { type Clock, ON_WINDOWS } from '@idunn/kernel';
+import { type PeerCredentials, peerOf } from '@idunn/kernel/ownership';
+import type { ProcessIdentity } from '@idunn/readiness';
+import { identify, ownStandpoint, signal } from '../linux/identity.ts';
+import { processIds } from '../linux/proc.ts';
+import { listenerOwner } from '../listener.ts';
+
+/** Who hangs on a control socket, and how it is ended. */
+export interface Hung {
+  /** Whoever listens there; `null` where that cannot be seen. */
+  find(): Promise<ProcessIdentity | null>;
+  /** Kills exactly that process (F12). Left out where only a person may: it carries what others hold. */
+  readonly end?: (one: ProcessIdentity) => void;
+}
+
+export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => ({
+  async find() {
+    if (ON_WINDOWS) return null;
+    const from = ownStandpoint(clock.bootId);
+    const peer = await peerAt(controlSocket);
+    for (const pid of peer === null ? processIds() : [peer.pid]) {
+      const identity = identify(pid, null, from);
+      if (identity.kind !== 'seen') continue;
+      if (peer !== null || (await listenerOwner(pid, controlSocket)) === 'own') return identity.value;
+    }
+    return null;
+  },
+  end: (one) => signal(one, 'SIGKILL', ownStandpoint(clock.bootId)),
+});
+
+/** The kernel takes a connection for a process that hangs, too. */
+function peerAt(path: string): Promise<PeerCredentials | null> {
+  const socket = connect(path);
+  const asked = new Promise<PeerCredentials | null>((resolve) => {
+    socket.once('connect', () => resolve(peerOf(socket))).on('error', () => resolve(null));
+  });
+  return asked.finally(() => socket.destroy());
+}

@@ -1,0 +1,41 @@
+import { dirname } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { packagedOf } from '@idunn/release';
+import type { LaunchSite } from '../../runtime/activations/launch-words.ts';
+import { makeDirectory } from '../files.ts';
+import { letPass } from './give.ts';
+import { isClosed } from './modes.ts';
+import type { RunsAs } from './words.ts';
+
+/** Lets a program's user pass to its activation directory, and refuses if it cannot reach all that it needs. */
+export async function openWay(site: LaunchSite, runs: RunsAs | null): Promise<Outcome<'passable'>> {
+  const { launch, state, activationDirectory } = site;
+  if (runs === null) return ok('passable');
+  const { program } = launch;
+  const packaged = packagedOf(program);
+  await makeDirectory(dirname(activationDirectory));
+  await letPass(dirname(activationDirectory));
+  const paths = [
+    activationDirectory,
+    ...(packaged === null ? [] : [site.artifactFile(packaged.artifact, packaged.path)]),
+    ...(program.kind === 'interpreter' && program.origin === 'host' ? [program.path] : []),
+    ...(state === null ? [] : [state.root]),
+  ];
+  for (const path of paths) {
+    const passable = await checkPassable(path, runs);
+    if (!passable.ok) return passable;
+  }
+  return ok('passable');
+}
+
+/** Refuses a path which the user cannot reach, and names the directory that stops it. */
+async function checkPassable(path: string, runs: RunsAs): Promise<Outcome<'passable'>> {
+  for (let at = dirname(path); ; at = dirname(at)) {
+    if (await isClosed(at, runs)) {
+      return refused(
+        refusal('workload-path-closed', `User ${runs.uid} cannot pass through ${at} on the way to ${path}.`),
+      );
+    }
+    if (at === '/') return ok('passable');
+  }
+}

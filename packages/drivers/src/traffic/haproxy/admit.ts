@@ -1,0 +1,40 @@
+import { createServer } from 'node:net';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ListenAddress, RouteContract } from '@idunn/release';
+import { placesOf, readPair, type Snapshot } from '@idunn/router';
+import { isErrno } from '../../system/errors.ts';
+import { nobodyListens } from '../proxies/listening.ts';
+
+/**
+ * What `haproxy -c` does not see. An address that cannot be bound would keep all of HAProxy from starting, and one of
+ * the operator's own frontends would be shared without a word (F26).
+ */
+export async function admitContract(
+  contract: RouteContract,
+  served: readonly Snapshot[],
+): Promise<Outcome<'admitted'>> {
+  for (const files of contract.tls?.certificates ?? []) {
+    const pair = await readPair(files);
+    if (!pair.ok) return pair;
+  }
+  const own = new Set(served.flatMap((one) => placesOf(one.contract)).map(({ address }) => address.port));
+  for (const { address, text } of placesOf(contract)) {
+    const fault = own.has(address.port) ? null : await tryListening(address);
+    // HAProxy may bind a low port that this user may not.
+    if (fault === null || isErrno(fault, 'EACCES')) continue;
+    return refused(refusal('route-listener-unavailable', `HAProxy cannot listen on ${text}: ${fault.message}.`));
+  }
+  return ok('admitted');
+}
+
+const tryListening = ({ host, port }: ListenAddress): Promise<Error | null> =>
+  new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', resolve).listen({ host, port }, () => server.close(() => resolve(null)));
+  });
+
+/** Whether HAProxy is stopped. A missing master socket does not prove that: it may be named wrongly (I10). */
+export async function isOff({ listen }: RouteContract, asked: Outcome<unknown>): Promise<boolean> {
+  if (asked.ok || asked.refusal.code !== 'haproxy-not-running') return false;
+  return nobodyListens(listen);
+}

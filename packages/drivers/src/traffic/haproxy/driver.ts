@@ -1,0 +1,305 @@
+import { join } from 'node:path';
+import type { RoutePort, Staged } from '@idunn/authority';
+import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, unknown } from '@idunn/kernel';
+import type { HaproxySettings } from '@idunn/release';
+import type { RouteRecord, Snapshot } from '@idunn/router';
+import { Turns } from '../../system/turns.ts';
+import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
+import {
+  type RouteBook,
+  readBook,
+  recordOf,
+  routeStateOf,
+  servedIn,
+  withoutRoute,
+  withPublished,
+  withStaged,
+  writeBook,
+} from '../proxies/records.ts';
+import { admitContract, isOff } from './admit.ts';
+import { certificatesOf } from './certificates.ts';
+import { Master, type Processes } from './master.ts';
+import { backendOf, fileOf, launchOf, serverOf, shortDigest, stemOf } from './names.ts';
+import { observeRequest, observeStream } from './observe.ts';
+import { fileStanding, validate, writeFiles } from './own-files.ts';
+import { readRoute } from './reading.ts';
+import { render } from './render.ts';
+import { openTowards, Switches } from './switches.ts';
+
+export interface HaproxyDriver extends ProxyDriver {
+  drain: NonNullable<RoutePort['drain']>;
+  /** What is on record, without asking HAProxy. */
+  records(): readonly RouteRecord[];
+  /** Reloads HAProxy if a certificate's files hold another pair than it serves. It is done every minute. */
+  renew(): Promise<void>;
+}
+
+/** Before a reload, answers close their connections for this long: the reload would close them under a request. */
+const CLOSING_MS = 100;
+/** How long a reload waits for the hold of another route, before it is asked for again. */
+const CALM = { withinMs: 2_000, everyMs: 20 };
+const RENEW_MS = 60_000;
+/** After a mending that failed. Each one may reload all of the operator's HAProxy. */
+const MEND_AGAIN_MS = 30_000;
+
+const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
+  outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
+
+/** A target can be taken down, and given to another driver, while HAProxy is stopped. */
+const isEmptyAndOff = async ({ contract, members }: Snapshot, asked: Outcome<unknown>): Promise<boolean> =>
+  members.length === 0 && isOff(contract, asked);
+
+export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySettings): HaproxyDriver {
+  const { timers } = options;
+  const site = { ...settings, fleet: options.fleet };
+  const file = join(options.directory, 'routes.json');
+  const master = new Master(site.socket, timers);
+  const switches = new Switches(site, master, options);
+  const turns = new Turns();
+  /** By route and incarnation: withdraws the cut at the end of its drain. */
+  const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
+  let kept = readBook(file);
+  let mendAtMs = 0;
+  let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
+
+  /** One at a time, so that nobody meets a reload or half a switch of ours. */
+  const inTurn = <T>(act: (book: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+    turns.take('', async () => {
+      if (!kept.ok) kept = readBook(file);
+      return kept.ok ? act(kept.value) : kept;
+    });
+  const records = (): readonly RouteRecord[] => (kept.ok ? kept.value.routes : []);
+
+  async function keep(book: RouteBook): Promise<Outcome<'written'>> {
+    const written = await writeBook(file, book);
+    kept = written.ok ? ok(book) : readBook(file);
+    return written;
+  }
+
+  async function inWorker<T>(act: (worker: number) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    const processes = await master.processes();
+    return processes.ok ? act(processes.value.current) : processes;
+  }
+
+  /** Whether the worker runs what the book renders, but for the servers. */
+  async function isLoaded(worker: number, book: RouteBook): Promise<Outcome<boolean>> {
+    const shape = await master.variables(worker, `proc.${stemOf(site)}_shape`);
+    const served = servedIn(book);
+    return shape.ok ? ok(shape.value[0] === (served.length === 0 ? undefined : render(site, served).shape)) : shape;
+  }
+
+  async function reload(before: Processes, book: RouteBook): Promise<Outcome<'reloaded'>> {
+    await master.tell(before.current, `set var proc.${stemOf(site)}_closing date(${20 * CLOSING_MS},ms)`);
+    await pause(timers, CLOSING_MS);
+    const after = await master.reload(before);
+    const loaded = after.ok ? await isLoaded(after.value.current, book) : after;
+    if (!loaded.ok) return loaded;
+    options.log(`HAProxy was reloaded for ${fileOf(site, 'cfg')}`);
+    return loaded.value
+      ? ok('reloaded')
+      : refused(refusal('haproxy-not-reloaded', `HAProxy does not read ${site.directory}.`));
+  }
+
+  /** A change that needs a reload lets the switches of other routes finish first. */
+  async function whenCalm<T>(change: (book: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    for (let waitedMs = 0; ; waitedMs += CALM.everyMs) {
+      const changed = await inTurn(change);
+      if (changed.ok || changed.refusal.code !== 'haproxy-busy' || waitedMs >= CALM.withinMs) return changed;
+      await pause(timers, CALM.everyMs);
+    }
+  }
+
+  /** HAProxy's processes, and whether the book needs a reload. An edited file may have been loaded, so it does. */
+  async function survey(book: RouteBook, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
+    const processes = await master.processes();
+    if (!processes.ok) return processes;
+    const loaded = await isLoaded(processes.value.current, book);
+    if (!loaded.ok) return loaded;
+    const isDue = !loaded.value || fileStanding(site) !== (servedIn(book).length === 0 ? 'missing' : 'own');
+    const held = isDue ? switches.heldBeside(route) : undefined;
+    if (held !== undefined) return refused(refusal('haproxy-busy', `Route ${held} is in the middle of a switch.`));
+    return ok({ ...processes.value, isDue });
+  }
+
+  /** Record, file, running worker, reload: wherever the daemon dies, a restart of HAProxy loses nothing (I6). */
+  async function publish(before: RouteBook, staged: Staged): Promise<Outcome<'published'>> {
+    const change = withPublished(before, staged);
+    if (!change.ok) return change;
+    const { book, snapshot } = change.value;
+    const route = snapshot.contract.name;
+    const running = await survey(book, route);
+    // One that is down comes up with the new member.
+    if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
+    const written = await write(book);
+    if (!written.ok) return written;
+    if (!running.ok) return (await isEmptyAndOff(snapshot, running)) ? ok('published') : running;
+    const { current, isDue } = running.value;
+    // Before a reload too: the requests that this worker holds stay with it.
+    const flipped = await switches.flip(current, snapshot);
+    if (!flipped.ok) return flipped;
+    const reloaded = isDue ? await reload(running.value, book) : null;
+    if (reloaded?.ok !== false) return ok('published');
+    // A file that HAProxy would not load must not wait for its next start.
+    await write(before);
+    await switches.flip(current, recordOf(before, route)?.served ?? { ...snapshot, members: [] });
+    return reloaded;
+  }
+
+  async function write(book: RouteBook): Promise<Outcome<'written'>> {
+    const written = await keep(book);
+    return written.ok ? writeFiles(site, book) : written;
+  }
+
+  /** The record goes last, because it is how the next daemon knows that the route is HAProxy's. */
+  async function remove(before: RouteBook, route: string): Promise<Outcome<'removed'>> {
+    const record = recordOf(before, route);
+    if (record === undefined) return ok('removed');
+    const book = withoutRoute(before, route);
+    const running = await survey(book, route);
+    if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
+    const written = await writeFiles(site, book);
+    if (!written.ok) return written;
+    const reloaded = running.ok && running.value.isDue ? await reload(running.value, book) : written;
+    const forgotten = reloaded.ok ? await keep(book) : reloaded;
+    return forgotten.ok ? ok('removed') : forgotten;
+  }
+
+  async function withServed<T>(route: string, look: (served: Snapshot) => Promise<Evidence<T>>): Promise<Evidence<T>> {
+    if (!kept.ok) kept = readBook(file);
+    if (!kept.ok) return unknown(kept.refusal.reason);
+    const record = recordOf(kept.value, route);
+    return record === undefined || record.served === null ? absent : look(record.served);
+  }
+
+  const read: RoutePort['read'] = (route) =>
+    turns.take('', () =>
+      withServed(route, async (served) => {
+        const state = await readRoute(site, master, served);
+        if (await isEmptyAndOff(served, state)) return seen(routeStateOf(served, []));
+        const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
+        if (lags || (state.ok && fileStanding(site) === 'missing')) void inTurn((book) => mend(book, route));
+        return evidence(state);
+      }),
+    );
+
+  /** Publishes again what is on record, after a death or a deleted file. An edit and a switch are left alone (I9). */
+  async function mend(book: RouteBook, route: string): Promise<Outcome<string>> {
+    const served = recordOf(book, route)?.served ?? null;
+    const isLeft = fileStanding(site) === 'edited' || switches.heldBeside(null) !== undefined;
+    if (served === null || isLeft || options.clock.monotonicMs() < mendAtMs) return ok('not now');
+    const published = await publish(book, served);
+    if (published.ok) return published;
+    mendAtMs = options.clock.monotonicMs() + MEND_AGAIN_MS;
+    options.log(`Route ${route} is not restored yet. ${published.refusal.reason}`);
+    return published;
+  }
+
+  const open = (route: string, incarnation: string, cut?: 'cut'): Promise<Evidence<number>> =>
+    withServed(route, async ({ contract, members }) => {
+      const isMeant = (server: string): boolean =>
+        launchOf(server)?.incarnation === incarnation &&
+        (cut === undefined || !members.some((member) => serverOf(member) === server));
+      const count = await openTowards(master, backendOf(site, route), isMeant, cut);
+      return (await isOff(contract, count)) ? seen(0) : evidence(count);
+    });
+
+  async function renew(): Promise<void> {
+    const renewed = await inTurn(async (book): Promise<Outcome<string>> => {
+      const secure = servedIn(book).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
+      if (secure.length === 0 || switches.heldBeside(null) !== undefined) return ok('not now');
+      const processes = await master.processes();
+      if (!processes.ok || fileStanding(site) !== 'own') return ok('not now');
+      const loaded = await certificatesOf(site, master, processes.value.current, secure);
+      // One unusable pair would fail the whole reload.
+      if (!loaded.ok || loaded.value.some(({ state }) => state.problem !== null)) return ok('not now');
+      return loaded.value.some(({ isRenewed }) => isRenewed) ? reload(processes.value, book) : ok('the same');
+    });
+    if (!renewed.ok) options.log(`A renewed certificate is not served yet. ${renewed.refusal.reason}`);
+  }
+
+  function renewForEver(): void {
+    withdrawRenewal = timers.after(RENEW_MS, renewForEver);
+    void renew();
+  }
+
+  return {
+    capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
+    records,
+    renew,
+    routes: async () => records().map(({ route }) => route),
+    read,
+    open: (route, incarnation) => open(route, incarnation),
+    stage: (target, contract, members) =>
+      inTurn(async (before) => {
+        const change = withStaged(before, { target, contract, members });
+        if (!change.ok) return change;
+        const { book, snapshot } = change.value;
+        const staged = { stage: snapshot.stage, generation: snapshot.generation };
+        const { served = null, staged: earlier = null } = recordOf(before, contract.name) ?? {};
+        // Only a new build waits for a person: a service is always brought back, or taken down (I9).
+        const isNew = members.some(
+          ({ incarnation }) => !served?.members.some((one) => one.incarnation === incarnation),
+        );
+        if (isNew && fileStanding(site) === 'edited') {
+          return refused(refusal('haproxy-file-edited', `${fileOf(site, 'cfg')} was edited by hand.`));
+        }
+        const processes = await master.processes();
+        if (!processes.ok && !(await isEmptyAndOff(snapshot, processes))) return processes;
+        if (earlier?.stage === snapshot.stage) return ok(staged);
+        if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
+          const admitted = await admitContract(contract, servedIn(before));
+          const coming = admitted.ok ? withPublished(book, staged) : admitted;
+          const valid = coming.ok ? await validate(site, coming.value.book) : coming;
+          if (!valid.ok) return valid;
+        }
+        const written = await keep(book);
+        return written.ok ? ok(staged) : written;
+      }),
+    publish: (staged) => whenCalm((book) => publish(book, staged)),
+    remove: (route) => whenCalm((book) => remove(book, route)),
+    async hold(route, termMs, { waitMs = 0 } = {}) {
+      const held = await inTurn(async (book) => {
+        if ((recordOf(book, route)?.served ?? null) !== null)
+          return inWorker((worker) => switches.hold(worker, route, termMs, waitMs));
+        return refused(refusal('route-unknown', `HAProxy serves no route ${route}.`));
+      });
+      if (!held.ok) return held;
+      if (records().some((one) => one.route === route && one.served?.contract.protocol === 'http')) {
+        await switches.settle(held.value, route, termMs);
+      }
+      return ok('held');
+    },
+    async release(route) {
+      const released = await inTurn(() => inWorker((worker) => switches.release(worker, route)));
+      return released.ok ? ok('released') : released;
+    },
+    switchReport: (route) => switches.report(route),
+    observe: (route, path, host) =>
+      withServed(route, (served) =>
+        path === null
+          ? observeStream(options, { site, master }, served)
+          : observeRequest(options, { site, master }, served, { path, host }),
+      ),
+    drain(route, incarnation, withinMs) {
+      const key = `${route} ${incarnation}`;
+      const atMs = options.clock.monotonicMs() + withinMs;
+      if (atMs < (cuts.get(key)?.atMs ?? Number.POSITIVE_INFINITY)) {
+        cuts.get(key)?.withdraw();
+        const cut = (): void => void open(route, incarnation, 'cut').finally(() => cuts.delete(key));
+        cuts.set(key, { atMs, withdraw: timers.after(withinMs, cut) });
+      }
+      return open(route, incarnation).then((count) => {
+        // The same build may come back and leave again, with a drain of its own.
+        if (count.kind !== 'seen' || count.value > 0) return count;
+        cuts.get(key)?.withdraw();
+        cuts.delete(key);
+        return count;
+      });
+    },
+    close() {
+      mendAtMs = Number.POSITIVE_INFINITY;
+      withdrawRenewal();
+      for (const { withdraw } of cuts.values()) withdraw();
+    },
+  };
+}

@@ -1,0 +1,104 @@
+import { existsSync } from 'node:fs';
+import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type RouteContract, writeDurably } from '@idunn/release';
+import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
+import { isAsWritten } from '../proxies/heading.ts';
+import { runProxy } from '../proxies/program.ts';
+import { askNginx } from './ask.ts';
+import type { NginxPlaces } from './places.ts';
+import { CONTEXTS, validate } from './program.ts';
+import type { Rendered } from './render.ts';
+
+/** nginx tries a taken address for 2.5 s before it gives a reload up. */
+const ADOPT_MS = 5_000;
+/** Old workers go on accepting for 100 ms beside the new ones. */
+const STEADY_MS = 150;
+const LOOK_MS = 10;
+
+function isEdited(file: string): boolean {
+  const text = readOwnIfThere(file);
+  return text !== null && !isAsWritten(text);
+}
+
+/** The fleet's files in nginx's configuration. One caller at a time. */
+export class Fragments {
+  readonly #places: NginxPlaces;
+  readonly #timers: Timers;
+  /** A handover stages again what was staged before it, and should not wait for `nginx -t`. */
+  #valid: string | null = null;
+
+  constructor(places: NginxPlaces, timers: Timers) {
+    this.#places = places;
+    this.#timers = timers;
+  }
+
+  edited(): Refusal | null {
+    const file = CONTEXTS.map((context) => this.#places.fragment(context)).find(isEdited);
+    return file === undefined
+      ? null
+      : refusal('proxy-edited', `${file} was edited. Delete it, and Idunn writes it again.`);
+  }
+
+  areMissing({ protocol }: RouteContract): boolean {
+    return (
+      !existsSync(this.#places.fragment('http')) || (protocol === 'tcp' && !existsSync(this.#places.fragment('stream')))
+    );
+  }
+
+  areInPlace(rendered: Rendered): boolean {
+    return CONTEXTS.every((context) => readOwnIfThere(this.#places.fragment(context)) === rendered[context]);
+  }
+
+  async validate(rendered: Rendered): Promise<Outcome<'valid'>> {
+    if (this.#valid === rendered.digest || this.areInPlace(rendered)) return ok('valid');
+    const valid = await validate(this.#places, rendered);
+    if (valid.ok) this.#valid = rendered.digest;
+    return valid;
+  }
+
+  /** The stream's first: the digest that nginx answers is in the other. */
+  async place(rendered: Rendered): Promise<void> {
+    for (const context of CONTEXTS) {
+      const [file, text] = [this.#places.fragment(context), rendered[context]];
+      const found = readOwnIfThere(file);
+      // Somebody meant something by an edit.
+      if (found !== null && !isAsWritten(found)) await writeDurably(file.replace(/conf$/, 'edited'), found, 0o600);
+      if (text !== found) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
+    }
+  }
+
+  /** Ends when nginx itself says that it serves these. It is reloaded only if it may serve others. */
+  async adopt(rendered: Rendered): Promise<Outcome<'adopted'>> {
+    const valid = await this.validate(rendered);
+    if (!valid.ok) return valid;
+    // An edit that nginx has loaded leaves the digest as it was.
+    if (this.areInPlace(rendered) && (await this.#serves(rendered))) return ok('adopted');
+    await this.place(rendered);
+    this.#valid = null;
+    const { settings } = this.#places;
+    const told = await runProxy(settings, '-s', 'reload', '-c', settings.configuration);
+    if (!told.ok) {
+      const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
+      return refused(refusal(code, `nginx could not be reloaded: ${told.said}`));
+    }
+    const time = { isUp: false };
+    const withdraw = this.#timers.after(ADOPT_MS, () => Object.assign(time, { isUp: true }));
+    let isAdopted = false;
+    while (!isAdopted && !time.isUp) {
+      const wasSeen = await this.#serves(rendered);
+      await pause(this.#timers, wasSeen ? STEADY_MS : LOOK_MS);
+      isAdopted = wasSeen && (await this.#serves(rendered));
+    }
+    withdraw();
+    return isAdopted
+      ? ok('adopted')
+      : refused(refusal('proxy-lagging', 'nginx keeps its old configuration; its error log says why.'));
+  }
+
+  async #serves({ digest, http }: Rendered): Promise<boolean> {
+    const said = await askNginx(this.#places, '');
+    // Without the fragments nobody answers, or another fleet's server does.
+    if (http === null) return said.kind !== 'seen' || !said.value.startsWith(this.#places.name);
+    return said.kind === 'seen' && said.value === digest;
+  }
+}

@@ -1,0 +1,41 @@
+import { chmodSync, mkdirSync, readlinkSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Snapshot } from '@idunn/router';
+import { isErrno } from '../../system/errors.ts';
+import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
+import type { NginxPlaces } from './places.ts';
+import { backendOf } from './words.ts';
+
+/** nginx's workers are another user, whatever the daemon's umask is. */
+export function makeOpenDirectory(directory: string): void {
+  const first = mkdirSync(directory, { recursive: true });
+  if (first === undefined) return;
+  for (let made = directory; made.length >= first.length; made = dirname(made)) chmodSync(made, 0o755);
+}
+
+/**
+ * The switch of an HTTP route: one rename. Answers whether it changed anything.
+ * The directories stay, one for each port, because a worker may be resolving the old link.
+ */
+export function pointAtMember(places: NginxPlaces, snapshot: Snapshot): boolean {
+  const link = places.memberLink(snapshot.contract.name);
+  const target = join('at', backendOf(snapshot) || 'nobody');
+  makeOpenDirectory(join(places.links, target));
+  try {
+    if (readlinkSync(link) === target) return false;
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'EINVAL')) throw error;
+  }
+  rmSync(`${link}${DRAFT}`, { force: true });
+  symlinkSync(target, `${link}${DRAFT}`);
+  renameSync(`${link}${DRAFT}`, link);
+  return true;
+}
+
+/** With the last route. */
+export async function removeLinks({ links, holdSocket }: NginxPlaces): Promise<void> {
+  const members = join(links, 'at');
+  await unlinkIfThere(holdSocket);
+  for (const name of await namesIn(members)) await removeEmpty(join(members, name));
+  for (const directory of [members, links]) await removeEmpty(directory);
+}

@@ -1,0 +1,61 @@
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { NginxSettings } from '@idunn/release';
+import { namesIn } from '../../system/files.ts';
+import { runProxy } from '../proxies/program.ts';
+import type { NginxContext, NginxPlaces } from './places.ts';
+import type { Rendered } from './render.ts';
+import { quoted } from './words.ts';
+
+const INCLUDE = /#.*|\binclude\s+(?:"([^"]+)"|'([^']+)'|([^\s;]+))\s*;/g;
+export const CONTEXTS: readonly NginxContext[] = ['stream', 'http'];
+
+/** The main file with its include of a context's fragments replaced; `null` when it has no such line. */
+export function withInclude(text: string, settings: NginxSettings, context: NginxContext, by: string): string | null {
+  const replaced = text.replace(INCLUDE, (line, double?: string, single?: string, bare?: string) => {
+    const path = resolve(dirname(settings.configuration), double ?? single ?? bare ?? '');
+    return path === join(settings[context], '*.conf') ? by : line;
+  });
+  return replaced === text ? null : replaced;
+}
+
+export function includeRemedy(settings: NginxSettings, context: NginxContext): string {
+  const line = `include ${settings[context]}/*.conf;`;
+  return `Make that directory, and put "${line}" into the ${context} block of ${settings.configuration}.`;
+}
+
+/** `nginx -t` over the operator's whole configuration with these fragments, none of which is in place yet. */
+export async function validate(places: NginxPlaces, rendered: Rendered): Promise<Outcome<'valid'>> {
+  const { settings, name } = places;
+  // Beside the main file, whose directory relative paths start from.
+  const trial = (part: string): string => join(dirname(settings.configuration), `.${name}.${part}.trial`);
+  try {
+    let main = await readFile(settings.configuration, 'utf8');
+    for (const context of CONTEXTS) {
+      const [own, text] = [places.fragment(context), rendered[context]];
+      await writeFile(trial(context), text ?? '', { mode: 0o600 });
+      const names = (await namesIn(settings[context])).filter((one) => /^[^.].*\.conf$/.test(one));
+      const files = [...new Set([own, ...names.map((one) => join(settings[context], one))])].sort();
+      const lines = files.map((file) => `include ${file === own ? quoted(trial(context)) : JSON.stringify(file)};`);
+      const replaced = withInclude(main, settings, context, lines.join(' '));
+      if (replaced === null && text !== null) {
+        const remedy = includeRemedy(settings, context);
+        return refused(refusal('nginx-configuration-refused', `nginx would not read ${own}.`, { remedy }));
+      }
+      main = replaced ?? main;
+    }
+    await writeFile(trial('main'), main, { mode: 0o600 });
+    const tried = await runProxy(settings, '-t', '-c', trial('main'));
+    // nginx only warns of a name that two servers have, and ignores the second.
+    const heads = (rendered.http ?? '').match(/listen .*\n.*/g) ?? [];
+    const twice = [...tried.said.matchAll(/conflicting server name "([^"]+)" on \S+:(\d+)[^;]*/g)].find(
+      ([, host, port]) => heads.some((head) => head.includes(`:${port}`) && head.endsWith(`server_name ${host};`)),
+    );
+    if (tried.ok && twice === undefined) return ok('valid');
+    const said = (twice?.[0] ?? tried.said).replaceAll(trial('main'), settings.configuration);
+    return refused(refusal('nginx-configuration-refused', `nginx -t says: ${said}`));
+  } finally {
+    for (const part of ['main', ...CONTEXTS]) await rm(trial(part), { force: true });
+  }
+}

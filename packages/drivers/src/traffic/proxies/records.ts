@@ -1,0 +1,108 @@
+// What a proxy's driver remembers of its routes. The rules are the router's own, so every proxy refuses alike.
+// The changes are pure: a driver validates what a changed book renders before it writes that book.
+import { dirname } from 'node:path';
+import type { CertificateState, RouteState, Staged } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type RouteContract, writeDurably } from '@idunn/release';
+import {
+  decidePublish,
+  decideStage,
+  memberOf,
+  membersSchema,
+  type RouteRecord,
+  type Snapshot,
+  type StageRequest,
+} from '@idunn/router';
+import { z } from 'zod';
+import { messageOf } from '../../system/errors.ts';
+import { makeDirectory, readOwnIfThere } from '../../system/files.ts';
+
+export interface RouteBook {
+  /** The highest generation of a removed route: one that comes back never gets an old generation again. */
+  readonly floor: number;
+  /** Sorted by name, so that the same routes render the same text. */
+  readonly routes: readonly RouteRecord[];
+}
+
+export interface BookChange {
+  readonly book: RouteBook;
+  readonly snapshot: Snapshot;
+}
+
+const SCHEMA = 'idunn.proxy-routes/v1';
+const contract = z.custom<RouteContract>((value) => z.object({ name: z.string() }).safeParse(value).success);
+const snapshot = z.object({ stage: z.string(), generation: z.int(), contract, members: membersSchema }).nullable();
+const stored = z.object({
+  schema: z.literal(SCHEMA),
+  floor: z.int(),
+  routes: z.array(z.object({ route: z.string(), target: z.string(), served: snapshot, staged: snapshot })),
+});
+
+/** A file that is not there is a book without routes; one that cannot be read is not (I10). */
+export function readBook(file: string): Outcome<RouteBook> {
+  try {
+    const text = readOwnIfThere(file);
+    if (text === null) return ok({ floor: 0, routes: [] });
+    const parsed = stored.safeParse(JSON.parse(text));
+    return parsed.success ? ok({ floor: parsed.data.floor, routes: parsed.data.routes }) : unusable(file, 'damaged');
+  } catch (error) {
+    return unusable(file, messageOf(error));
+  }
+}
+
+/** Whole and durable. One writer at a time. */
+export async function writeBook(file: string, book: RouteBook): Promise<Outcome<'written'>> {
+  try {
+    await makeDirectory(dirname(file));
+    await writeDurably(file, JSON.stringify({ schema: SCHEMA, ...book }), 0o600);
+    return ok('written');
+  } catch (error) {
+    return unusable(file, messageOf(error));
+  }
+}
+
+const unusable = (file: string, because: string): Outcome<never> =>
+  refused(refusal('proxy-records-unusable', `${file}: ${because}.`));
+
+export const recordOf = (book: RouteBook, route: string): RouteRecord | undefined =>
+  book.routes.find((record) => record.route === route);
+
+export const servedIn = ({ routes }: RouteBook): readonly Snapshot[] => routes.flatMap(({ served }) => served ?? []);
+
+/** Refuses another target's route and an address that cannot be shared. The same request gives the same snapshot. */
+export function withStaged(book: RouteBook, request: StageRequest): Outcome<BookChange> {
+  const staged = decideStage(new Map(book.routes.map((record) => [record.route, record])), book.floor, request);
+  if (!staged.ok) return staged;
+  const route = request.contract.name;
+  const record = { route, target: request.target, served: recordOf(book, route)?.served ?? null, staged: staged.value };
+  return ok({ book: withRecord(book, record), snapshot: staged.value });
+}
+
+/** The very same `book` comes back when the stage is served already. */
+export function withPublished(book: RouteBook, { stage, generation }: Staged): Outcome<BookChange> {
+  for (const record of book.routes) {
+    const decision = decidePublish(record, stage);
+    if (decision.kind === 'served-already') return ok({ book, snapshot: decision.served });
+    if (decision.kind === 'switch') {
+      return ok({ book: withRecord(book, decision.record), snapshot: decision.record.served });
+    }
+  }
+  return refused(refusal('route-stage-unknown', `${stage} (generation ${generation}) is not staged.`));
+}
+
+export const withoutRoute = (book: RouteBook, route: string): RouteBook => ({
+  floor: Math.max(book.floor, recordOf(book, route)?.served?.generation ?? 0),
+  routes: book.routes.filter((record) => record.route !== route),
+});
+
+function withRecord({ floor, routes }: RouteBook, record: RouteRecord): RouteBook {
+  const others = routes.filter(({ route }) => route !== record.route);
+  return { floor, routes: [...others, record].sort((one, other) => (one.route < other.route ? -1 : 1)) };
+}
+
+/** What `read` answers once the proxy was seen to serve this snapshot. */
+export function routeStateOf(served: Snapshot, certificates: readonly CertificateState[]): RouteState {
+  const { name, listen, protocol, names, prefixes } = served.contract;
+  const state = { route: name, generation: served.generation, listen, protocol, names, certificates };
+  return { ...state, members: served.members.map(memberOf), ...(prefixes === undefined ? {} : { prefixes }) };
+}

@@ -1,0 +1,306 @@
+import type { LinkPort, RouteEvent, RouteMember, RoutePort, ShareOrder } from '@idunn/authority';
+import {
+  absent,
+  type Clock,
+  type Evidence,
+  type Ids,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  type Timers,
+  unknown,
+} from '@idunn/kernel';
+import {
+  type Answers,
+  type Ask,
+  type Hello,
+  type MemberProcess,
+  type Notice,
+  type Operation,
+  PROTOCOL,
+  type RouterMetrics,
+  routerProgram,
+  type StampHeard,
+} from '@idunn/router';
+import { hungAt } from '../../system/helper/hung.ts';
+import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
+import { ControlLink, type HelperAnswer, outcomeOf } from '../../system/helper/link.ts';
+import { Turns } from '../../system/turns.ts';
+import { requestThroughRoute } from './observe.ts';
+
+export interface RouterDriverOptions {
+  /** The program by argv, without the router's own options; this installation's own when left out. */
+  readonly program?: readonly [string, ...string[]];
+  readonly fleet: string;
+  readonly controlSocket: string;
+  readonly stateFile: string;
+  readonly logFile: string;
+  /** Told the process id of each router that is started. */
+  readonly onSpawn?: (pid: number) => void;
+  /** Digest of the installed bytes, to tell when the running router was started from others. */
+  readonly build?: string;
+  /** Takes an activation's secrets out of a text that goes into messages and history (F30). */
+  readonly redact: (activation: string, text: string) => Promise<string>;
+  /** The process that an activation's listener has to belong to. Without it the router sends to whoever listens. */
+  readonly processOf?: (activation: string) => Promise<MemberProcess>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly ids: Ids;
+}
+
+export interface RouterStatus extends Hello {
+  /** The running router was started from other bytes than are installed now. */
+  readonly outdated: boolean;
+}
+
+interface RouterProtocol {
+  readonly asks: { readonly [O in Operation]: Ask<O> };
+  readonly answers: Answers;
+  readonly notice: Notice;
+}
+
+type RegionOperation = Extract<Operation, `region-${string}`>;
+
+/** The router's operations for a region, of which the daemon makes the port `Traffic`. */
+export interface RegionLink {
+  readonly call: <O extends RegionOperation>(op: O, ask: Ask<O>) => Promise<Outcome<Answers[O]>>;
+  subscribe(listener: (heard: StampHeard) => void): void;
+}
+
+type Offered = 'drain' | 'openOlderThan' | 'subscribe' | 'share' | 'tally';
+
+/** The route port on the built-in router. */
+export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<RoutePort, Offered>> {
+  /**
+   * Connects to the fleet's router, starting it when none runs, and from then on keeps it running. Concurrent calls
+   * share one attempt.
+   */
+  ensure(): Promise<Outcome<RouterStatus>>;
+  /** As `ensure`, for somebody who only looks: answered within two seconds, though it is looked for on. */
+  look(): Promise<Outcome<RouterStatus>>;
+  /** Reads every certificate file of every route again. */
+  reloadCertificates(): Promise<Outcome<'reloaded'>>;
+  /** Reads the file with the settings of a target's route again; with `null`, of every target. */
+  reloadSettings(target: string | null): Promise<Outcome<'reloaded'>>;
+  /** The router's counters, for metrics; `unknown` while it does not answer. */
+  metrics(): Promise<Evidence<RouterMetrics>>;
+  /** Ends the router itself: it stops listening and lets open requests end. */
+  stop(): Promise<Outcome<'stopping'>>;
+  readonly link: LinkPort;
+  readonly region: RegionLink;
+  /** Lets go of the router, which goes on serving. */
+  close(): void;
+}
+
+/** Within these a healthy router answers even on a busy disk. */
+const ANSWER_MS = 2_000;
+const DURABLE_ANSWER_MS = 15_000;
+const OBSERVE_MS = 5_000;
+/** The start of a program, at most, and what it waits for. */
+const SUCCEED_MS = 20_000;
+/** So many fit into one line of the control socket. */
+const IDENTIFIED_AT_ONCE = 1_000;
+const ROUTER = { name: 'router', unreachable: 'router-unreachable', lost: 'router-answer-lost' } as const;
+
+export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
+  const { timers, ids, processOf } = options;
+  const { fleet, controlSocket, stateFile, logFile, build = 'unknown', program = routerProgram() } = options;
+  const listeners = new Set<(event: RouteEvent) => void>();
+  const hearers = new Set<(heard: StampHeard) => void>();
+  const shares = new Turns();
+  const tell = (event: RouteEvent | StampHeard): void => {
+    if (event.kind === 'heard') for (const hearer of hearers) hearer(event);
+    else for (const listener of listeners) listener(event);
+  };
+  const link = new ControlLink<RouterProtocol>({
+    ...ROUTER,
+    controlSocket,
+    greeting: { protocol: PROTOCOL, fleet },
+    timers,
+    state(state) {
+      tell({ kind: 'link', state });
+      if (state === 'down') keeper.lost();
+      // What fails is asked for again at the next link.
+      else void identify().catch(() => undefined);
+    },
+    notice: ({ event }) => tell(event),
+  });
+  const words = ['--fleet', fleet, '--control', controlSocket, '--state', stateFile, '--log', logFile];
+  // A router that died is an outage of every route.
+  const keeper = new HelperKeeper<RouterProtocol>({
+    link,
+    launch: {
+      name: 'router',
+      argv: [...program, ...words, '--build', build, '--notify'],
+      files: [controlSocket, stateFile],
+      logFile,
+      failed: 'router-start-failed',
+      onSpawn: options.onSpawn,
+    },
+    codes: { unreachable: 'router-unreachable', alreadyRunning: 'router-already-running' },
+    async replace(hello) {
+      if (hello.build === build) return 'stays';
+      const answer = await link.call('succeed', { program: [...program], build }, SUCCEED_MS);
+      return answer.kind === 'lost' ? 'asked' : 'stays';
+    },
+    // Connections that it carries would end with it, where it only hangs for a while.
+    hung: { find: hungAt(controlSocket, options.clock).find },
+    timers,
+  });
+
+  /** Tells the processes of the members that a router of an earlier build has left. */
+  async function identify(): Promise<void> {
+    if (processOf === undefined) return;
+    for (const left = [...(link.hello?.unidentified ?? [])]; left.length > 0; ) {
+      const processes: Record<string, MemberProcess> = {};
+      for (const activation of left.splice(0, IDENTIFIED_AT_ONCE)) processes[activation] = await processOf(activation);
+      await link.call('identify', { processes }, DURABLE_ANSWER_MS);
+    }
+  }
+
+  /** A router of an earlier build, which serves until it can be replaced, refuses a field that it does not know. */
+  async function withProcess(member: RouteMember): Promise<RouteMember & { readonly process?: MemberProcess }> {
+    if (processOf === undefined || (link.hello !== null && link.hello.unidentified === undefined)) return member;
+    return { ...member, process: await processOf(member.activation) };
+  }
+
+  /** The running router is of another build, and has not understood what it was asked. */
+  const isUnknownTo = (answer: HelperAnswer<unknown>): boolean =>
+    answer.kind === 'refused' && answer.refusal.code === 'router-request-invalid' && link.hello?.build !== build;
+
+  async function share(route: string, given: ShareOrder | null): Promise<Outcome<'shared'>> {
+    const order = given && { ...given, candidate: await withProcess(given.candidate) };
+    const answer = await link.call('share', { route, order }, ANSWER_MS);
+    if (!isUnknownTo(answer)) return outcomeOf(answer, ROUTER);
+    if (order === null) return ok('shared');
+    return refused(refusal('router-outdated', `The running router is of another build and cannot share ${route}.`));
+  }
+
+  return {
+    capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
+    link: keeper,
+    region: {
+      async call(op, ask) {
+        const answer = outcomeOf(await link.call(op, ask as never, DURABLE_ANSWER_MS), ROUTER);
+        const isOutdated = link.hello !== null && link.hello.build !== build;
+        if (answer.ok || answer.refusal.code !== 'router-request-invalid' || !isOutdated) return answer;
+        return refused(refusal('router-outdated', 'The running router is of another build, which knows no region.'));
+      },
+      subscribe: (hearer) => void hearers.add(hearer),
+    },
+    async ensure() {
+      return withOutdated(await keeper.ensure(), build);
+    },
+    async look() {
+      return withOutdated(await keeper.look(), build);
+    },
+    async read(route) {
+      return evidence(await link.call('read', { route }, ANSWER_MS));
+    },
+    async stage(target, contract, members) {
+      const ask = { target, contract, members: await Promise.all(members.map(withProcess)) };
+      const staged = outcomeOf(await link.call('stage', ask, DURABLE_ANSWER_MS), ROUTER);
+      // Every router refuses a contract with a field that it does not know, so none serves a route that it misreads.
+      const isOutdated = link.hello !== null && link.hello.build !== build;
+      if (staged.ok || staged.refusal.code !== 'router-request-invalid' || !isOutdated) return staged;
+      const reason = `The running router is of another build and cannot serve route ${contract.name}.`;
+      return refused(refusal('router-outdated', `${reason} ${staged.refusal.reason}`));
+    },
+    async hold(route, termMs, more) {
+      const answer = await link.call('hold', { route, termMs, ...more }, ANSWER_MS);
+      return outcomeOf(isUnknownTo(answer) ? await link.call('hold', { route, termMs }, ANSWER_MS) : answer, ROUTER);
+    },
+    async release(route) {
+      return outcomeOf(await link.call('release', { route }, ANSWER_MS), ROUTER);
+    },
+    async publish(staged) {
+      const answer = outcomeOf(await link.call('publish', staged, ANSWER_MS), ROUTER);
+      return answer.ok ? ok('published') : answer;
+    },
+    async observe(route, path, host) {
+      if (path === null) {
+        const reached = evidence(await link.call('observe-stream', { route }, OBSERVE_MS));
+        if (reached.kind === 'seen') return seen({ incarnation: reached.value.incarnation, status: null, body: null });
+        return reached.kind === 'absent' ? unknown('no member could be connected to') : reached;
+      }
+      const nonce = ids.fresh('observe');
+      const [read, registered] = await Promise.all([
+        link.call('read', { route }, ANSWER_MS),
+        link.call('expect-observation', { route, nonce }, ANSWER_MS),
+      ]);
+      const state = evidence(read);
+      if (state.kind !== 'seen') return state;
+      if (registered.kind !== 'value') return unknown(because(registered));
+      const glimpse = await requestThroughRoute(state.value, { path, host }, nonce, OBSERVE_MS, timers);
+      const taken = evidence(await link.call('take-observation', { nonce }, ANSWER_MS));
+      if (taken.kind === 'unknown') return taken;
+      if (taken.kind === 'absent') {
+        const itself = 'no member answered: the router answered by itself';
+        return unknown(glimpse.kind === 'failed' ? glimpse.because : itself);
+      }
+      const { member, status } = taken.value;
+      const said = glimpse.kind === 'answered' ? glimpse.body : null;
+      const body = said === null ? null : await options.redact(member.activation, said);
+      return seen({ incarnation: member.incarnation, status, body });
+    },
+    async open(route, incarnation) {
+      return evidence(await link.call('open', { route, incarnation }, ANSWER_MS));
+    },
+    async openOlderThan(route, ageMs) {
+      return evidence(await link.call('open-older', { route, ageMs }, ANSWER_MS));
+    },
+    async drain(route, incarnation, withinMs) {
+      return evidence(await link.call('drain', { route, incarnation, withinMs }, ANSWER_MS));
+    },
+    async shun(route, activations) {
+      return outcomeOf(await link.call('shun', { route, activations: [...activations] }, ANSWER_MS), ROUTER);
+    },
+    // In turn: a renewal that still looks for its process must not overtake the end of the share.
+    share: (route, order) => shares.take(route, () => share(route, order)),
+    async tally(route) {
+      const answer = await link.call('tally', { route }, ANSWER_MS);
+      return isUnknownTo(answer) ? absent : evidence(answer);
+    },
+    async remove(route) {
+      return outcomeOf(await link.call('remove', { route }, DURABLE_ANSWER_MS), ROUTER);
+    },
+    async switchReport(route, withinMs) {
+      const ask = withinMs === undefined ? { route } : { route, withinMs };
+      return evidence(await link.call('switch-report', ask, ANSWER_MS));
+    },
+    async reloadCertificates() {
+      return outcomeOf(await link.call('reload-certificates', {}, DURABLE_ANSWER_MS), ROUTER);
+    },
+    async reloadSettings(target) {
+      const answer = await link.call('reload-settings', { target }, DURABLE_ANSWER_MS);
+      if (!isUnknownTo(answer)) return outcomeOf(answer, ROUTER);
+      return refused(refusal('router-outdated', 'The running router is of another build, which knows no maintenance.'));
+    },
+    async metrics() {
+      return evidence(await link.call('metrics', {}, ANSWER_MS));
+    },
+    async stop() {
+      keeper.letGo();
+      return outcomeOf(await link.call('stop', {}, ANSWER_MS), ROUTER);
+    },
+    subscribe(listener) {
+      listeners.add(listener);
+    },
+    close() {
+      keeper.letGo();
+      link.close();
+    },
+  };
+}
+
+function because(answer: Exclude<HelperAnswer<unknown>, { kind: 'value' }>): string {
+  return answer.kind === 'refused' ? answer.refusal.reason : answer.because;
+}
+
+/** A refusal to say is no absence (I10). */
+function evidence<T>(answer: HelperAnswer<T>): Evidence<NonNullable<T>> {
+  if (answer.kind !== 'value') return unknown(because(answer));
+  return answer.value === null || answer.value === undefined ? absent : seen(answer.value);
+}

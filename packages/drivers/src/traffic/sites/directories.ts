@@ -1,0 +1,121 @@
+import { constants, lstatSync } from 'node:fs';
+import { chmod, link, mkdir, rename, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
+import {
+  type ArtifactFile,
+  atOnce,
+  copyOne,
+  type DigestMemo,
+  FILES_AT_ONCE,
+  removeOwnTree,
+  type SealedArtifact,
+  type StaticPlan,
+  syncPath,
+  writeSmall,
+} from '@idunn/release';
+import { DRAFT } from '../../system/files.ts';
+import { hashedByContent } from './content-hash.ts';
+import { MANIFEST, type SiteManifest } from './layout.ts';
+import { readLink } from './link.ts';
+
+/** Where a directory is while it is made or deleted. A target does one of those at a time. */
+export const draftOf = ({ site, fleet, target }: StaticPlan): string =>
+  join(site.releaseRoot, `.${fleet}.${target}${DRAFT}`);
+
+/** Root writes only where no other user decides what a path leads to. */
+export async function checkPlaces({ site }: StaticPlan): Promise<Outcome<'trusted'>> {
+  const places = [site.releaseRoot, dirname(site.currentLink)];
+  const untrusted = process.geteuid?.() === 0 ? await new PathTrust().checkAll(places) : null;
+  if (untrusted === null) return ok('trusted');
+  // Not its mend: the link's directory may be /tmp, or somebody's home.
+  return refused(refusal('site-path-untrusted', `Root does not write in ${untrusted.path}: ${untrusted.because}.`));
+}
+
+/** A web server is another user, whatever the daemon's umask is. */
+export async function makeOpen(directory: string): Promise<void> {
+  const first = await mkdir(directory, { recursive: true });
+  if (first === undefined) return;
+  for (let made = directory; made.length >= first.length; made = dirname(made)) {
+    await chmod(made, 0o755);
+    await syncPath(`${dirname(made)}/.`);
+  }
+}
+
+export interface SealedTree {
+  /** The artifact in the sealed release. */
+  readonly path: string;
+  readonly artifact: SealedArtifact;
+  readonly digests: DigestMemo;
+}
+
+/**
+ * Makes a release directory under another name, and renames it once it is durable. A file that the current release has
+ * too is a hard link to that one. None is a link into the sealed release, which an edit of the site must not reach.
+ */
+export async function makeRelease(
+  plan: StaticPlan,
+  directory: string,
+  { path, artifact, digests }: SealedTree,
+  signal: AbortSignal,
+): Promise<Outcome<'installed'>> {
+  const draft = draftOf(plan);
+  const tree = join(draft, artifact.id);
+  const current = readLink(plan);
+  const before = current?.kind === 'release' ? current.manifest : null;
+  const known = new Map(before?.files);
+  const made = new Set([draft, tree]);
+  for (const file of artifact.files) {
+    for (let above = dirname(join(tree, file.path)); !made.has(above); above = dirname(above)) made.add(above);
+  }
+
+  async function share(file: ArtifactFile, to: string): Promise<boolean> {
+    if (current?.kind !== 'release' || file.executable || known.get(file.path) !== file.digest) return false;
+    const from = join(current.directory, current.manifest.artifact, file.path);
+    // Whatever is wrong with that file, a copy does instead.
+    const isSealed = async (): Promise<boolean> => (await digests.digest(to)) === file.digest && isPlain(to);
+    const isShared = await link(from, to)
+      .then(isSealed)
+      .catch(() => false);
+    if (!isShared) await unlink(to).catch(() => undefined);
+    return isShared;
+  }
+
+  await removeOwnTree(draft);
+  try {
+    for (const one of [...made].toSorted()) await mkdir(one).then(() => chmod(one, 0o755));
+    const copied: string[] = [];
+    let altered: string | undefined;
+    await atOnce(FILES_AT_ONCE, artifact.files, async (file) => {
+      signal.throwIfAborted();
+      // A web server would follow a virtual environment's link out of the site.
+      if (file.link?.startsWith('/') === true) return;
+      const [from, to] = [join(path, file.path), join(tree, file.path)];
+      if (await share(file, to)) return;
+      if (!(await copyOne(from, to, file))) altered ??= from;
+      else if (file.link === undefined) copied.push(to);
+    });
+    if (altered !== undefined) return refused(refusal('release-altered', `${altered} is not what was sealed.`));
+    const hashed = await hashedByContent(tree, artifact.files, before, signal);
+    writeSmall(join(draft, MANIFEST), Buffer.from(JSON.stringify({ ...manifestOf(plan, artifact), hashed })), 0o444);
+    await atOnce(FILES_AT_ONCE, [...copied, join(draft, MANIFEST), ...made], syncPath);
+    await rename(draft, directory);
+    return ok('installed');
+  } finally {
+    await removeOwnTree(draft);
+  }
+}
+
+const isPlain = (file: string): boolean => lstatSync(file).mode === (constants.S_IFREG | 0o444);
+
+const manifestOf = ({ fleet, target, site }: StaticPlan, { id, files }: SealedArtifact): SiteManifest => ({
+  schema: 'idunn.site-release/v1',
+  fleet,
+  target,
+  artifact: id,
+  fallback: site.fallback,
+  ...(site.dotfiles && { dotfiles: site.dotfiles }),
+  ...(site.headers && { headers: site.headers }),
+  files: files.filter((file) => file.link === undefined).map(({ path, digest }) => [path, digest]),
+});

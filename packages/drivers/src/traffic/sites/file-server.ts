@@ -1,0 +1,123 @@
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { LinkPort } from '@idunn/authority';
+import { type Clock, type Outcome, ok, SMALL_HEAP, type Timers } from '@idunn/kernel';
+import { installedBuild } from '@idunn/kernel/helper';
+import type { MemberProcess } from '@idunn/router';
+import { unlinkIfThere } from '../../system/files.ts';
+import { hungAt } from '../../system/helper/hung.ts';
+import { HelperKeeper } from '../../system/helper/keeper.ts';
+import { ControlLink, outcomeOf } from '../../system/helper/link.ts';
+import { identify, ownStandpoint } from '../../system/linux/identity.ts';
+import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
+
+export interface FileServerOptions {
+  readonly fleet: string;
+  /** Names the installed bytes: a server that was started from others makes way. */
+  readonly build: string;
+  readonly controlSocket: string;
+  readonly logFile: string;
+  /** Told the process id of each server that is started. */
+  readonly onSpawn?: (pid: number) => void;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+const ANSWER_MS = 5_000;
+const NAME = { name: 'file server', unreachable: 'file-server-unreachable', lost: 'file-server-unreachable' } as const;
+
+/** The daemon's hold on the fleet's file server, which is started when it is first asked and kept from then on. */
+export class FileServer {
+  readonly #options: FileServerOptions;
+  readonly #link: ControlLink<Protocol>;
+  readonly #keeper: HelperKeeper<Protocol>;
+
+  constructor(options: FileServerOptions) {
+    this.#options = options;
+    const { fleet, build, controlSocket, logFile, onSpawn, clock, timers } = options;
+    const state = (is: 'up' | 'down'): void => (is === 'down' ? this.#keeper.lost() : undefined);
+    this.#link = new ControlLink({ ...NAME, controlSocket, greeting: {}, timers, state, notice: () => undefined });
+    this.#keeper = new HelperKeeper({
+      link: this.#link,
+      launch: {
+        name: NAME.name,
+        argv: [...program(), '--fleet', fleet, '--control', controlSocket, '--build', build],
+        environment: { MALLOC_ARENA_MAX: SMALL_HEAP.MALLOC_ARENA_MAX },
+        files: [controlSocket],
+        logFile,
+        failed: 'file-server-start-failed',
+        onSpawn,
+      },
+      // It takes no lock, so none is ever refused for one that runs.
+      codes: { unreachable: NAME.unreachable, alreadyRunning: NAME.unreachable },
+      // A server without its socket serves on until the routes have left it.
+      replace: async (hello) => {
+        if (hello.build === build) return 'stays';
+        await unlinkIfThere(controlSocket);
+        this.#link.close();
+        return 'asked';
+      },
+      hung: hungAt(controlSocket, clock),
+      timers,
+    });
+  }
+
+  get link(): LinkPort {
+    return this.#keeper;
+  }
+
+  /** Its own word about itself; `null` while it is not linked. */
+  get hello(): Protocol['answers']['hello'] | null {
+    return this.#link.hello;
+  }
+
+  /** Answers within two seconds, though it is looked for on. */
+  look(): Promise<Outcome<Protocol['answers']['hello']>> {
+    return this.#keeper.look();
+  }
+
+  async ask<O extends keyof Protocol['asks']>(
+    op: O,
+    ask: Protocol['asks'][O],
+  ): Promise<Outcome<Protocol['answers'][O]>> {
+    const running = await this.#keeper.ensure();
+    return running.ok ? outcomeOf(await this.#link.call(op, ask, ANSWER_MS), NAME) : running;
+  }
+
+  /** The process of a route's member, for the router's check of its listener; `null`: it is no file server. */
+  processOf(activation: string): MemberProcess | null {
+    if (!isFileServer(activation)) return null;
+    const { hello } = this.#link;
+    const from = ownStandpoint(this.#options.clock.bootId);
+    const found = hello?.activation === activation ? identify(hello.pid, null, from) : null;
+    if (found?.kind !== 'seen') return 'gone';
+    return { pid: found.value.pid, startTime: found.value.startTime, bootId: from.bootId };
+  }
+
+  /** Ends it for good, and starts none for that. Answers its process id, or `null` if none runs. */
+  async stop(): Promise<Outcome<number | null>> {
+    const { controlSocket } = this.#options;
+    this.#keeper.letGo();
+    const running = existsSync(controlSocket) || this.hello !== null ? await this.#link.connect() : null;
+    if (running?.ok === false && this.#link.isMute) return running;
+    const stopped = running?.ok ? outcomeOf(await this.#link.call('stop', {}, ANSWER_MS), NAME) : null;
+    if (stopped?.ok === false) return stopped;
+    await unlinkIfThere(controlSocket);
+    return ok(running?.ok ? running.value.pid : null);
+  }
+
+  /** Lets go of the server, which goes on serving. */
+  letGo(): void {
+    this.#keeper.letGo();
+    this.#link.close();
+  }
+}
+
+/** Another name means that the installed bytes were replaced. */
+export const fileServerBuild = (): string => installedBuild([import.meta.url, import.meta.resolve('@idunn/kernel')]);
+
+function program(): readonly [string, ...string[]] {
+  const fromSource = import.meta.url.endsWith('.ts');
+  const file = fileURLToPath(new URL(fromSource ? './server/main.ts' : './server/main.js', import.meta.url));
+  return [process.execPath, '--max-semi-space-size=2', ...(fromSource ? ['--conditions=source'] : []), file];
+}

@@ -1,0 +1,47 @@
+import { readdir, rename, unlink } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { removeOwnTree, type StaticPlan } from '@idunn/release';
+import { isDirectory, namesIn } from '../../system/files.ts';
+import { draftOf } from './directories.ts';
+import { type EarlierAssets, MANIFEST, readFlip } from './layout.ts';
+import { ownManifest, readLink } from './link.ts';
+
+/**
+ * Deletes only what this target made. A directory loses its name first, so none that may be flipped to is ever half
+ * there. One that is needed only for its old assets keeps those and nothing else.
+ */
+export async function pruneReleases(plan: StaticPlan, keep: readonly string[], nowMs: number): Promise<void> {
+  const releaseRoot = resolve(plan.site.releaseRoot);
+  const current = readLink(plan);
+  const linked = current?.kind === 'release' ? current.directory : null;
+  const earlier = linked === null ? [] : (readFlip(linked)?.earlier ?? []);
+  const draft = draftOf(plan);
+  await removeOwnTree(draft);
+  for (const name of await namesIn(releaseRoot)) {
+    const directory = join(releaseRoot, name);
+    if (keep.includes(name) || directory === linked) continue;
+    if (!isDirectory(directory) || ownManifest(plan, directory) === null) continue;
+    const assets = earlier.filter((one) => one.directory === directory && one.untilMs > nowMs);
+    if (assets.length > 0) await deleteAllBut(directory, neededIn(directory, assets));
+    else await rename(directory, draft).then(() => removeOwnTree(draft));
+  }
+}
+
+/** The assets, the directories above them, and the manifest, which says whose directory it is. */
+function neededIn(directory: string, assets: readonly EarlierAssets[]): ReadonlySet<string> {
+  const needed = new Set([directory, join(directory, MANIFEST)]);
+  for (const { artifact, files } of assets) {
+    for (const [path] of files) {
+      for (let at = join(directory, artifact, path); !needed.has(at); at = dirname(at)) needed.add(at);
+    }
+  }
+  return needed;
+}
+
+async function deleteAllBut(directory: string, needed: ReadonlySet<string>): Promise<void> {
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) await (needed.has(path) ? deleteAllBut(path, needed) : removeOwnTree(path));
+    else if (!needed.has(path)) await unlink(path);
+  }
+}

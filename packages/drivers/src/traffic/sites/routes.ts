@@ -1,0 +1,190 @@
+import type { RouteMember, RouteObservation, RoutePort } from '@idunn/authority';
+import {
+  absent,
+  digestJson,
+  type Evidence,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  type Timers,
+} from '@idunn/kernel';
+import type { RouteContract, StaticPlan } from '@idunn/release';
+import { messageOf } from '../../system/errors.ts';
+import { Turns } from '../../system/turns.ts';
+import type { FileServer } from './file-server.ts';
+import { isFileServer, OBSERVATION } from './protocol.ts';
+import { type RoutedSite, SiteBook } from './route-store.ts';
+
+export interface SiteRoutesOptions {
+  readonly bookFile: string;
+  readonly server: FileServer;
+  readonly port: Pick<RoutePort, 'read' | 'stage' | 'publish' | 'observe' | 'remove' | 'drain' | 'subscribe'>;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+const AGAIN_MS = { first: 100, most: 5_000 } as const;
+
+/** Keeps the running file server the one member of each site's route. A flip changes nothing here. */
+export class SiteRoutes {
+  readonly #options: SiteRoutesOptions;
+  readonly #book: SiteBook;
+  readonly #turns = new Turns();
+  /** Withdraws the next attempt, by target. */
+  readonly #retries = new Map<string, () => void>();
+  #followed: string | null = null;
+  #isClosed = false;
+
+  constructor(options: SiteRoutesOptions) {
+    this.#options = options;
+    this.#book = new SiteBook(options.bookFile);
+    options.server.link.onStanding(() => {
+      const activation = options.server.hello?.activation ?? this.#followed;
+      if (activation === this.#followed) return;
+      this.#followed = activation;
+      this.resume();
+    });
+    // A router may come back without its routes.
+    options.port.subscribe?.((event) => event.kind === 'link' && event.state === 'up' && this.resume());
+  }
+
+  /** The route that a target's site has. */
+  routeOf(target: string): RouteContract | null {
+    const sites = this.#book.read();
+    return sites.ok ? (sites.value.get(target)?.route ?? null) : null;
+  }
+
+  /** Brings every route on record to the running server, and tries for ever (I9). Without any it starts none. */
+  resume(): void {
+    const sites = this.#book.read();
+    if (!sites.ok) this.#options.log(sites.refusal.reason);
+    else for (const target of sites.value.keys()) void this.#mend(target, AGAIN_MS.first);
+  }
+
+  /** Whether the file server can read the release, and the route be published. Nothing that is served changes. */
+  check(plan: StaticPlan, directory: string): Promise<Outcome<'fit'>> {
+    const { server, port } = this.#options;
+    const { target, route, site } = plan;
+    if (route === null) return Promise.resolve(ok('fit'));
+    return this.#turns.take(target, async () => {
+      const reached = await server.ask('reach', { directory, link: site.currentLink });
+      if (!reached.ok) return reached;
+      const known = this.routeOf(target);
+      if (known !== null && digestJson(known) === digestJson(route)) return ok('fit');
+      const read = await port.read(route.name);
+      if (read.kind === 'unknown') return refused(refusal('route-unreadable', read.because));
+      if (read.kind === 'seen' && hasService(read.value.members)) return taken(route);
+      const staged = await port.stage(target, route, []);
+      // A first deployment that ends before its flip leaves no claim on the address.
+      const removed = staged.ok && read.kind === 'absent' ? await port.remove(route.name) : staged;
+      return removed.ok ? ok('fit') : removed;
+    });
+  }
+
+  serve({ target, route, site, drainMs }: StaticPlan): Promise<Outcome<{ readonly served: string | null }>> {
+    return this.#turns.take(target, async () => {
+      const left = this.routeOf(target)?.name === route?.name ? null : await this.#withdraw(target);
+      if (left?.ok === false) return left;
+      if (route === null) return ok({ served: null });
+      const routed = { target, link: site.currentLink, route, drainMs };
+      const written = await this.#book.write(target, routed);
+      const member = written.ok ? await this.#publish(routed) : written;
+      if (!member.ok) {
+        void this.#mend(target, AGAIN_MS.first);
+        return member;
+      }
+      const observed = await this.#options.port.observe(route.name, OBSERVATION.path(member.value.activation));
+      const served = releaseIn(observed);
+      if (served.kind === 'seen') return ok({ served: served.value });
+      const said =
+        observed.kind === 'seen' ? `it answers ${observed.value.status} ${observed.value.body}` : 'it is gone';
+      const why = served.kind === 'unknown' ? served.because : said;
+      return refused(refusal('site-not-served', `Route ${route.name} does not answer from the link: ${why}.`));
+    });
+  }
+
+  /** The release that one request through the route is answered from. */
+  async served({ route }: StaticPlan): Promise<Evidence<string>> {
+    if (route === null) return absent;
+    const { port } = this.#options;
+    const read = await port.read(route.name);
+    if (read.kind !== 'seen') return read;
+    const member = read.value.members.find(({ activation }) => isFileServer(activation));
+    if (member === undefined || member.absent !== undefined) return absent;
+    return releaseIn(await port.observe(route.name, OBSERVATION.path(member.activation)));
+  }
+
+  withdraw(target: string): Promise<Outcome<'withdrawn'>> {
+    return this.#turns.take(target, () => this.#withdraw(target));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const withdraw of this.#retries.values()) withdraw();
+  }
+
+  /** The record goes last, because it says which route is the target's. */
+  async #withdraw(target: string): Promise<Outcome<'withdrawn'>> {
+    const { server, port } = this.#options;
+    const route = this.routeOf(target);
+    const removed = route === null ? null : await port.remove(route.name);
+    if (removed?.ok === false) return removed;
+    if (server.hello !== null) await server.ask('forget', { target });
+    const written = await this.#book.write(target, null);
+    return written.ok ? ok('withdrawn') : written;
+  }
+
+  async #mend(target: string, waitMs: number): Promise<void> {
+    const { timers, log } = this.#options;
+    const because = await this.#turns
+      .take(target, async () => {
+        const sites = this.#book.read();
+        const site = sites.ok && !this.#isClosed ? sites.value.get(target) : undefined;
+        const published = site === undefined ? null : await this.#publish(site);
+        return published?.ok === false ? published.refusal.reason : null;
+      })
+      .catch(messageOf);
+    this.#retries.get(target)?.();
+    this.#retries.delete(target);
+    if (because === null || this.#isClosed) return;
+    if (waitMs < AGAIN_MS.most) log(`The site ${target} is not served yet. ${because}`);
+    const again = (): void => void this.#mend(target, Math.min(2 * waitMs, AGAIN_MS.most));
+    this.#retries.set(target, timers.after(waitMs, again));
+  }
+
+  async #publish({ target, link, route, drainMs }: RoutedSite): Promise<Outcome<RouteMember>> {
+    const { server, port } = this.#options;
+    // The file server strips the prefix, because behind a proxy that does, /app and /app/ look alike.
+    const { stripPrefix, ...unstripped } = route;
+    const serving = await server.ask('serve', { target, link, prefixes: (stripPrefix && route.prefixes) ?? [] });
+    if (!serving.ok) return serving;
+    const { activation } = serving.value;
+    const backend = { host: '127.0.0.1', port: serving.value.port };
+    // The key covers the contract, so reading the route back tells whether anything is to be published.
+    const incarnation = `${target}@${digestJson({ route, activation, backend })}` as const;
+    const member = { incarnation, activation, backend };
+    const read = await port.read(route.name);
+    const before = read.kind === 'seen' ? read.value.members : [];
+    if (before.some((one) => one.incarnation === incarnation)) return ok(member);
+    // Records that were restored from a backup may have brought a service back.
+    if (hasService(before)) return taken(route);
+    const staged = await port.stage(target, unstripped, [member]);
+    const published = staged.ok ? await port.publish(staged.value) : staged;
+    if (!published.ok) return published;
+    for (const one of before) await port.drain?.(route.name, one.incarnation, drainMs);
+    return ok(member);
+  }
+}
+
+const hasService = (members: readonly RouteMember[]): boolean => members.some((one) => !isFileServer(one.activation));
+
+const taken = ({ name }: RouteContract): Outcome<never> =>
+  refused(refusal('site-route-taken', `A service is the member of route ${name}.`));
+
+function releaseIn(observed: Evidence<RouteObservation>): Evidence<string> {
+  if (observed.kind !== 'seen') return observed;
+  const { status, body } = observed.value;
+  return status === OBSERVATION.status && body ? seen(body) : absent;
+}

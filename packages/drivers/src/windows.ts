@@ -1,0 +1,13 @@
+export { createWindowsRunner } from './build/runner/windows.ts';
+export { createWindowsDriver } from './runtime/windows/driver.ts';
+export { findWindowsProgram } from './runtime/windows/find-program.ts';
+export { isTrappedInJob } from './runtime/windows/job.ts';
+export {
+  checkTasksOff,
+  installTask,
+  keptRunning,
+  removeTask,
+  schedulerIn,
+  taskState,
+} from './runtime/windows/tasks.ts';
+export { runsOnWindows } from './runtime/windows/unable.ts';
