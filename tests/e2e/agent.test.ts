@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { removeFleetGroups } from '@idunn/drivers';
 import { randomIds as ids, systemClock, systemTimers as timers } from '@idunn/kernel';
 import { createHub, listenForAgents, makeJoinCode } from '@idunn/machine';
-import { MemoryBook, TEST_WELCOME, testKey } from '@idunn/machine/testing';
+import { MemoryRegistry, TEST_WELCOME, testKey } from '@idunn/machine/testing';
 import { IDUNN } from './lib/fleet.ts';
 
 import { until } from './lib/until.ts';
@@ -21,7 +21,7 @@ test('the copied folder joins, makes way for a newer agent, and ends when its ma
     join(work, 'the ägent'),
     work.slice(5).toLowerCase(),
     systemClock(),
-    new MemoryBook(),
+    new MemoryRegistry(),
   ];
   const start = (node: string, ...words: string[]) => {
     const child = spawn(node, words);

@@ -155,10 +155,10 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     return readable.ok ? ok('accepted') : readable;
   }
 
-  const site = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
+  const context = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
   const upkeep = createUpkeep({ directories, key, keyring, workload, attendant, lease, runner, clock, timers });
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
-  const host = guardedHost(site, createHost({ digests, uid, signer, ...machineFacts }), (one) => keyring.admit(one));
+  const host = guardedHost(context, createHost({ digests, uid, signer, ...machineFacts }), (one) => keyring.admit(one));
   const ports: AgentPorts = {
     ...programPorts({ workload, channel, attendant, lease }),
     release: { ...withBuildLogs(directories.logs, release), accepts },
@@ -178,7 +178,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       },
     },
   };
-  const guard = createGuard(site);
+  const guard = createGuard(context);
   const callee = servePorts(ports, {
     clock,
     timers,

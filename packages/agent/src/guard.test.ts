@@ -31,15 +31,15 @@ function machine(t: TestContext, ...lines: string[]) {
   assert.ok(home.ok);
   const checkReplaced = async (names: readonly string[]) =>
     names.includes('on.service') ? refused(refusal('replaced-still-starts', 'It is on.')) : ok(null);
-  const site = {
+  const context = {
     ...home.value,
     system: { checkReplaced },
     machine: 'raven',
     wasGranted: (one: string) => one === target,
   };
-  const guard = createGuard(site);
+  const guard = createGuard(context);
   const codeOf = async (call: Parameters<typeof guard>[0]) => (await guard(call))?.code ?? null;
-  return { top, directory, site, write, guard, codeOf };
+  return { top, directory, context, write, guard, codeOf };
 }
 
 test('a refused plan names the lines that make the agent accept it, and they count at once', async (t) => {
@@ -140,7 +140,7 @@ test('what is replaced is looked at before every start', async (t) => {
 });
 
 test('a look reaches no path that is not granted, and makes no signer then', async (t) => {
-  const { site, directory } = machine(t, 'targets = ["ghostlight"]');
+  const { context, directory } = machine(t, 'targets = ["ghostlight"]');
   const [looked, admitted]: [HostQuestions[], string[]] = [[], []];
   const nothing = {
     interpreters: {},
@@ -155,7 +155,7 @@ test('a look reaches no path that is not granted, and makes no signer then', asy
     looked.push(asked);
     return nothing;
   };
-  const host = guardedHost(site, { look }, async (one) => admitted.push(one));
+  const host = guardedHost(context, { look }, async (one) => admitted.push(one));
   const none = { target, interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
   const elsewhere = ['/srv/elsewhere'];
   for (const asked of [

@@ -4,7 +4,7 @@ import type { HostPort } from '@idunn/release';
 import { Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 
-export interface GuardSite extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
+export interface GuardContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
   readonly system: Pick<AgentHome['system'], 'checkReplaced'>;
   readonly machine: string;
   /** Whether the target has a signer here, and so was granted once. */
@@ -19,36 +19,40 @@ const OWN_RECORDS = /^workload\.(?:find|running|isParentGone|retire)$|^upkeep\.(
  * and stopped: without that, nobody could end it.
  */
 export function createGuard(
-  site: GuardSite,
+  context: GuardContext,
 ): (call: CallSubject & { readonly method: string }) => Promise<Refusal | null> {
   return async (call) => {
     const { method, plan, launch, target } = call;
     if (method === 'host.look' || OWN_RECORDS.test(method)) return null;
     const begins = method.startsWith('release.') ? plan !== undefined : launch !== undefined;
-    const isExcused = !begins && target !== undefined && site.wasGranted(target);
+    const isExcused = !begins && target !== undefined && context.wasGranted(target);
     const needs = needsOf(begins ? (plan ?? call) : { target: isExcused ? undefined : target, state: call.state });
     if (needs.target === undefined && needs.programs.length + needs.paths.length === 0) return null;
-    const { granted, fault } = site.config.read();
+    const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
-    const lacking = new Grants(site).whyNot(site.machine, needs);
+    const lacking = new Grants(context).whyNot(context.machine, needs);
     if (lacking !== null || granted.replaces.length === 0) return lacking;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
-    const replaced = await site.system.checkReplaced(granted.replaces);
+    const replaced = await context.system.checkReplaced(granted.replaces);
     return replaced.ok ? null : replaced.refusal;
   };
 }
 
 /** Looks only at what agent.toml grants, and makes the signer of a granted target. */
-export function guardedHost(site: GuardSite, host: HostPort, admit: (target: string) => Promise<unknown>): HostPort {
+export function guardedHost(
+  context: GuardContext,
+  host: HostPort,
+  admit: (target: string) => Promise<unknown>,
+): HostPort {
   return {
     async look(asked) {
-      const grants = new Grants(site);
+      const grants = new Grants(context);
       const { target, disk } = asked;
       // Without a state, `disk` is the daemon's own directory of releases.
       const root = disk !== undefined && asked.sandbox === true ? [disk] : [];
       const programs = [...asked.interpreters, ...asked.programs];
       const paths = [...root, ...asked.secrets, ...asked.mounts, ...(asked.devices ?? []), ...(asked.givenRoots ?? [])];
-      const ungranted = site.config.read().fault ?? grants.whyNot(site.machine, { target, programs, paths });
+      const ungranted = context.config.read().fault ?? grants.whyNot(context.machine, { target, programs, paths });
       if (ungranted !== null) {
         const nothing = { interpreters: {}, programs: {}, secrets: {}, directories: {}, mounts: {}, users: {} };
         return { ...nothing, signer: unknown(ungranted.reason), ungranted };
@@ -57,7 +61,12 @@ export function guardedHost(site: GuardSite, host: HostPort, admit: (target: str
       // The roots of other targets are asked too. One that is not granted holds no state here, and cannot overlap.
       const directories = asked.directories.filter((path) => grants.hasPath(path));
       const apart = asked.directories.map((path) => [path, { kind: 'seen', value: [path] }] as const);
-      const facts = await host.look({ ...asked, directories, listen: [], disk: root[0] ?? site.directories.releases });
+      const facts = await host.look({
+        ...asked,
+        directories,
+        listen: [],
+        disk: root[0] ?? context.directories.releases,
+      });
       return { ...facts, directories: { ...Object.fromEntries(apart), ...facts.directories } };
     },
   };

@@ -1,1 +1,3 @@
 export type * from './system.ts';
+// Released under these names.
+export type { DriverContext as DriverSite } from './system.ts';

@@ -15,7 +15,7 @@ import {
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import type { Directories } from '@idunn/release';
-import type { AgentCheck, AgentEnvironment, AgentSystem, DriverSite, SystemDrivers } from './system.ts';
+import type { AgentCheck, AgentEnvironment, AgentSystem, DriverContext, SystemDrivers } from './system.ts';
 import { userUnits } from './units.ts';
 
 /** A socket's path has 107 bytes, and that of an activation's socket is this much longer than the runtime directory. */
@@ -32,7 +32,7 @@ export function linuxSystem(environment: AgentEnvironment): AgentSystem {
     socketPath: (runtime, name) => join(runtime, `${name}.sock`),
     prepare,
     findProgram: find,
-    drivers: (site) => drivers(site, bubblewrap),
+    drivers: (context) => drivers(context, bubblewrap),
     async checks(name) {
       const sandbox = await createSandboxFinder(bubblewrap)();
       const check: AgentCheck = sandbox.ok
@@ -43,8 +43,8 @@ export function linuxSystem(environment: AgentEnvironment): AgentSystem {
   };
 }
 
-async function drivers(site: DriverSite, bubblewrap: () => string | null): Promise<SystemDrivers> {
-  const { name, options, directories, stages, digests, lease, hidden, log } = site;
+async function drivers(context: DriverContext, bubblewrap: () => string | null): Promise<SystemDrivers> {
+  const { name, options, directories, stages, digests, lease, hidden, log } = context;
   const { uid } = ownUser();
   const delegated = await delegatedGroup(name, options.timers);
   const sandbox = createSandboxFinder(bubblewrap);

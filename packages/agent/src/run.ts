@@ -54,7 +54,7 @@ export async function runAgent(
     () => log('agent', `another process holds ${agent.presence}; no presence is relayed until it lets go`),
   );
   const callee: Callee = {
-    answer: (call, means) => agent.callee.answer(call, means),
+    answer: (call, deps) => agent.callee.answer(call, deps),
     attached(welcome, tell) {
       attached = true;
       agent.callee.attached(welcome, tell);

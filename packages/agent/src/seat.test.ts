@@ -26,7 +26,7 @@ test('a stalled agent is not told to leave, which it would do after the new one 
     rmSync(directory, { recursive: true });
   });
   await once(stalled.listen(join(directory, 'agent.sock')), 'listening');
-  const site = {
+  const context = {
     directory,
     directories: { state: directory, runtime: directory },
     system: linuxSystem({}),
@@ -34,6 +34,6 @@ test('a stalled agent is not told to leave, which it would do after the new one 
     clock: { monotonicMs: () => heard.length * 60_000 },
   } as AgentHome;
 
-  const seat = await takeSeat(site, { status: () => assert.fail(), leave: () => assert.fail() });
+  const seat = await takeSeat(context, { status: () => assert.fail(), leave: () => assert.fail() });
   assert.deepEqual([lock.kind, seat.ok, heard], ['held', false, [{ request: 'status' }]]);
 });

@@ -16,24 +16,24 @@ const ATTACH_MS = 10_000;
 const LEAVE_MS = 15_000;
 
 /** What the agent that runs in this directory says of itself; `null` where none answers. */
-export async function askAgent(site: AgentHome, request: 'status' | 'leave'): Promise<AgentStatus | null> {
-  const socket = connect(site.system.socketPath(site.directories.runtime, 'agent'));
+export async function askAgent(context: AgentHome, request: 'status' | 'leave'): Promise<AgentStatus | null> {
+  const socket = connect(context.system.socketPath(context.directories.runtime, 'agent'));
   const answer = new Promise<unknown>((resolve) => {
     readLines(socket, resolve);
     socket.on('error', resolve).on('close', resolve);
   });
   writeLine(socket, { request });
-  const parsed = statusSchema.safeParse(await within(site.timers, ANSWER_MS, answer));
+  const parsed = statusSchema.safeParse(await within(context.timers, ANSWER_MS, answer));
   socket.destroy();
   return parsed.data ?? null;
 }
 
 /** Whether an agent other than `before` is attached to the hub soon. */
-export async function attachesSoon(site: AgentHome, before: AgentStatus | null): Promise<boolean> {
-  for (const untilMs = site.clock.monotonicMs() + ATTACH_MS; site.clock.monotonicMs() < untilMs; ) {
-    const now = await askAgent(site, 'status');
+export async function attachesSoon(context: AgentHome, before: AgentStatus | null): Promise<boolean> {
+  for (const untilMs = context.clock.monotonicMs() + ATTACH_MS; context.clock.monotonicMs() < untilMs; ) {
+    const now = await askAgent(context, 'status');
     if (now?.attached === true && now.pid !== before?.pid) return true;
-    await pause(site.timers, LOOK_MS);
+    await pause(context.timers, LOOK_MS);
   }
   return false;
 }
@@ -46,16 +46,16 @@ const held: unknown[] = [];
  * lock, so no call of the old agent is at work beside the new one.
  */
 export async function takeSeat(
-  site: AgentHome,
+  context: AgentHome,
   own: { status(): AgentStatus; leave(): void },
 ): Promise<Outcome<'seated'>> {
-  const untilMs = site.clock.monotonicMs() + LEAVE_MS;
-  while (site.clock.monotonicMs() < untilMs) {
-    const lock = holdLock(join(site.directories.state, 'agent.lock'));
+  const untilMs = context.clock.monotonicMs() + LEAVE_MS;
+  while (context.clock.monotonicMs() < untilMs) {
+    const lock = holdLock(join(context.directories.state, 'agent.lock'));
     if (lock.kind === 'failed') return refused(refusal('files-unusable', lock.because));
     if (lock.kind === 'held') {
-      const path = site.system.socketPath(site.directories.runtime, 'agent');
-      await listenPrivately(path, site.timers, (socket) => {
+      const path = context.system.socketPath(context.directories.runtime, 'agent');
+      await listenPrivately(path, context.timers, (socket) => {
         socket.on('error', () => undefined);
         readLines(socket, (message) => {
           socket.end(`${JSON.stringify(own.status())}\n`);
@@ -66,8 +66,8 @@ export async function takeSeat(
       return ok('seated');
     }
     // A stalled agent would read the request after this one has given up, and then none would run.
-    if ((await askAgent(site, 'status')) !== null) await askAgent(site, 'leave');
-    await pause(site.timers, LOOK_MS);
+    if ((await askAgent(context, 'status')) !== null) await askAgent(context, 'leave');
+    await pause(context.timers, LOOK_MS);
   }
-  return refused(refusal('agent-already-running', `Another agent holds ${site.directory}, and does not make way.`));
+  return refused(refusal('agent-already-running', `Another agent holds ${context.directory}, and does not make way.`));
 }

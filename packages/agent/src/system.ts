@@ -14,7 +14,7 @@ export interface AgentSystem {
   prepare(directories: Directories): Promise<Outcome<unknown>>;
   /** The absolute path of a program in PATH. */
   findProgram(name: string): string | null;
-  drivers(site: DriverSite): Promise<SystemDrivers>;
+  drivers(context: DriverContext): Promise<SystemDrivers>;
   /** Makes the system start the agent at boot or logon, and starts it. Answers lines for the owner. */
   install(start: AgentStart): Promise<Outcome<readonly string[]>>;
   uninstall(name: string): Promise<Outcome<readonly string[]>>;
@@ -24,7 +24,7 @@ export interface AgentSystem {
   checks(name: string | null): Promise<readonly AgentCheck[]>;
 }
 
-export interface DriverSite {
+export interface DriverContext {
   /** `FLEET.MACHINE`: for units, tasks and control groups, which the daemon or another agent must not share. */
   readonly name: string;
   readonly directories: Directories;

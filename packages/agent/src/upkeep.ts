@@ -16,7 +16,7 @@ import type { UpkeepPort } from '@idunn/machine';
 import { auditInThread, type Directories, type RunnerPort, releaseDirectory, removeBuilds } from '@idunn/release';
 import { logPages } from './log-pages.ts';
 
-export interface UpkeepSite {
+export interface UpkeepContext {
   readonly directories: Directories;
   readonly key: KeyFile;
   readonly keyring: Pick<Keyring, 'remove'>;
@@ -29,8 +29,8 @@ export interface UpkeepSite {
 }
 
 /** What the daemon's commands ask of this machine. The guard has seen each call before. */
-export function createUpkeep(site: UpkeepSite): UpkeepPort {
-  const { directories, key, keyring, workload, attendant, lease, runner, clock, timers } = site;
+export function createUpkeep(context: UpkeepContext): UpkeepPort {
+  const { directories, key, keyring, workload, attendant, lease, runner, clock, timers } = context;
   const logs = logReader(directories.logs, workload);
   return {
     logs: (target) => logs.list(target),

@@ -7,7 +7,7 @@ import {
   messageOf,
   readActivation,
 } from '@idunn/workload/attending';
-import { AttendedBook } from './attended-file.ts';
+import { AttendedFile } from './attended-file.ts';
 import { Coalescer } from './coalescer.ts';
 import { LIMITS } from './limits.ts';
 import type { ProbeResult } from './model/reading.ts';
@@ -45,7 +45,7 @@ export interface LatestPresence {
 export class Attendant {
   readonly #options: AttendantOptions;
   readonly #probers = new Map<string, Prober>();
-  readonly #book: AttendedBook;
+  readonly #book: AttendedFile;
   readonly #coalescer: Coalescer;
   readonly #turnstiles = { connection: new Turnstile(LIMITS.connections), command: new Turnstile(LIMITS.commands) };
   readonly #listeners = new Set<(heard: LatestPresence) => void>();
@@ -56,7 +56,7 @@ export class Attendant {
     this.#options = options;
     this.#coalescer = new Coalescer(options.machine);
     const { fleet, bootId, stateFile } = options;
-    this.#book = new AttendedBook(stateFile, { fleet, bootId }, () =>
+    this.#book = new AttendedFile(stateFile, { fleet, bootId }, () =>
       [...this.#probers.values()].map(({ record }) => record),
     );
   }

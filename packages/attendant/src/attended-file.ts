@@ -11,7 +11,7 @@ interface Head {
 }
 
 /** What is attended, in one file that is replaced whole: an attendant that died is followed by one that goes on. */
-export class AttendedBook {
+export class AttendedFile {
   readonly #path: string;
   readonly #head: Head;
   readonly #render: () => readonly AttendedRecord[];

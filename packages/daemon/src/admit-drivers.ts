@@ -1,21 +1,25 @@
 import { carrierFor } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
 /** Refuses, before anything is built, a plan whose drivers this machine lacks. */
-export async function admitDrivers(ground: Ground, plan: AnyPlan, builds: boolean): Promise<Outcome<'admitted'>> {
+export async function admitDrivers(
+  context: DaemonContext,
+  plan: AnyPlan,
+  builds: boolean,
+): Promise<Outcome<'admitted'>> {
   const { target, route } = plan;
-  const serving = (await admittedDossier(ground.store, target))?.plan;
+  const serving = (await admittedDossier(context.store, target))?.plan;
   if (route !== null && serving?.route && carrierFor(serving.route) !== carrierFor(route)) {
     const reason = `${target} is served through ${carrierFor(serving.route)}; its binding names ${carrierFor(route)}.`;
     const remedy = `Put route.driver back. Or run idunn down ${target}, then idunn up ${target}.`;
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
   const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
-    usesOf(ground, of.launch?.manager?.driver, of.route, runners);
+    usesOf(context, of.launch?.manager?.driver, of.route, runners);
   // The machine has a driver that serves the target. While it is away, the deployment waits for it.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {

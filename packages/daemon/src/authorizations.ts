@@ -1,17 +1,17 @@
 import type { AuthorizationAnswer, Authorizations, Keys } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, verificationKey } from '@idunn/kernel';
-import type { AcceptedAuthorization, AuthorizationBook, BindingDocument } from '@idunn/release';
+import type { AcceptedAuthorization, AuthorizationStore, BindingDocument } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 
 /** Release authorizations as the API speaks of them, over the book and the bindings as they stand now. */
 export function authorizationParts(
-  ground: Ground,
-  book: AuthorizationBook,
+  context: DaemonContext,
+  book: AuthorizationStore,
 ): Pick<ApiParts, 'authorizations' | 'authorize' | 'authorization'> {
   const bindingOf = async (target: string): Promise<Outcome<BindingDocument>> => {
-    const reading = await admitBindings(ground, target);
+    const reading = await admitBindings(context, target);
     if (!reading.ok) return reading;
     const { fleet } = reading.value;
     const bound = fleet.bindings.get(target);
@@ -27,7 +27,7 @@ export function authorizationParts(
       const current = asked ? await book.current(bound.value.binding) : notAsked(target, source.selection);
       const answer: Authorizations = {
         schema: 'idunn.authorizations/v1',
-        fleet: ground.fleet.last.fleet.id,
+        fleet: context.fleet.last.fleet.id,
         target,
         authorizers: authorizersOf(bound.value),
         current: current.ok ? current.value.frozen.digest : null,
@@ -43,7 +43,7 @@ export function authorizationParts(
       return accepted.ok ? ok(answerOf(accepted.value)) : accepted;
     },
     async authorization(digest) {
-      for (const target of ground.fleet.last.targets) {
+      for (const target of context.fleet.last.targets) {
         const found = (await book.list(target)).find((one) => one.digest === digest);
         if (found !== undefined) return answerOf(found);
       }
@@ -53,7 +53,7 @@ export function authorizationParts(
 }
 
 /** The authorizers of all bindings, beside the keys that the fleet holds itself. */
-export const authorizerKeys = ({ fleet }: Ground): Keys['keys'] =>
+export const authorizerKeys = ({ fleet }: DaemonContext): Keys['keys'] =>
   [...fleet.last.fleet.bindings.entries()].flatMap(([target, bound]) =>
     authorizersOf(bound).map((key, index) => ({
       name: `${target}/authorizer/${index + 1}`,

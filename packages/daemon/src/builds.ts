@@ -4,17 +4,17 @@ import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Binding, type BuildShelf, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { whyOnlyHere } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
 /** Builds as the API speaks of them: what is sealed here, and what goes to other fleets or comes from them. */
 export function buildParts(
-  ground: Ground,
+  context: DaemonContext,
   shelf: BuildShelf,
 ): Pick<ApiParts, 'build' | 'exportBuild' | 'takeBuild' | 'keepUpload'> {
-  const { store, directories } = ground;
+  const { store, directories } = context;
   const sealedHere = (build: Digest): Promise<RecordOf<'incarnation'> | null> =>
     newestIncarnation(store, ({ release }) => release.build === build);
 
@@ -32,7 +32,7 @@ export function buildParts(
       const record = isDigest(name) ? await sealedHere(name) : null;
       const dossier = record === null ? null : await dossierOf(store, record.incarnation);
       if (dossier === null) return unknown(name);
-      const elsewhere = whyOnlyHere(ground, dossier.plan, 'a build can be exported');
+      const elsewhere = whyOnlyHere(context, dossier.plan, 'a build can be exported');
       if (elsewhere !== null) return refused(elsewhere);
       const { release } = dossier.record;
       const exported = await shelf.export({ release, plan: dossier.plan }, join(directories.cache, 'exports'));
@@ -41,22 +41,22 @@ export function buildParts(
       return ok({ schema: 'idunn.exported-build/v1', build, target, commit, directory: exported.value });
     },
     async takeBuild(target, directory) {
-      const binding = await bindingOf(ground, target);
+      const binding = await bindingOf(context, target);
       if (!binding.ok) return binding;
       const taken = await shelf.take(directory, binding.value.source.builders);
       return taken.ok ? ok(answerOf(taken.value)) : taken;
     },
     async keepUpload(target, content, announcedBytes) {
-      const binding = await bindingOf(ground, target);
+      const binding = await bindingOf(context, target);
       if (!binding.ok) return binding;
-      const { clock, ids } = ground.machine;
+      const { clock, ids } = context.machine;
       return keepUpload({ cache: directories.cache, clock, ids }, { binding: binding.value, content, announcedBytes });
     },
   };
 }
 
-async function bindingOf(ground: Ground, target: string): Promise<Outcome<Binding>> {
-  const reading = await admitBindings(ground, target);
+async function bindingOf(context: DaemonContext, target: string): Promise<Outcome<Binding>> {
+  const reading = await admitBindings(context, target);
   if (!reading.ok) return reading;
   const { fleet } = reading.value;
   const bound = fleet.bindings.get(target);

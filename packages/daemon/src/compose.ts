@@ -25,7 +25,7 @@ import { apiServer } from './api/server.ts';
 import { type ReadTarget, readTargets } from './api/status.ts';
 import { composeBackups } from './backups/parts.ts';
 import { composeCertificates } from './certificates/parts.ts';
-import { type Ground, OBSERVER_TARGET, observerStore } from './context.ts';
+import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
@@ -60,24 +60,24 @@ export interface Daemon {
 }
 
 /** Puts the daemon together: ground, drivers, engine, API. Nothing here decides anything. `exit` ends it. */
-export async function compose(ground: Ground, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
-  const { notify } = ground.fleet.last.fleet;
-  const means = { wallMs: () => ground.machine.clock.wallMs(), uid: ground.machine.user.uid };
-  const secrets = await checkSecrets(notify, means.uid);
+export async function compose(context: DaemonContext, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
+  const { notify } = context.fleet.last.fleet;
+  const deps = { wallMs: () => context.machine.clock.wallMs(), uid: context.machine.user.uid };
+  const secrets = await checkSecrets(notify, deps.uid);
   if (!secrets.ok) return secrets;
   // Before the drivers, so that the agents are back by the time the engine asks for them.
-  const agents = await Agents.open(ground);
+  const agents = await Agents.open(context);
   if (!agents.ok) return agents;
-  const made = await createDrivers(ground, agents.value);
+  const made = await createDrivers(context, agents.value);
   if (!made.ok) return made;
   const drivers = made.value;
   const attending = attendWatched(drivers.workload, drivers.attendant, (text) =>
-    ground.log.info({ part: 'attendant' }, text),
+    context.log.info({ part: 'attendant' }, text),
   );
-  const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: ground.machine.timers });
-  const rehearsed = new Rehearsed(ground.machine.clock);
+  const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: context.machine.timers });
+  const rehearsed = new Rehearsed(context.machine.clock);
   const region: RegionSlot = new RegionSlot(() => ({
-    ground,
+    context,
     drivers,
     engine,
     emit(event) {
@@ -85,53 +85,53 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       telemetry.hear(event);
     },
   }));
-  const policies = new Policies(ground);
+  const policies = new Policies(context);
   const engine = await engineOver(
-    ground,
+    context,
     { ...drivers, workload: rehearsed.over(drivers.workload) },
     (activation) => self.hold(activation),
     () => bindings.missing,
     region.home,
     policies,
   );
-  const events = new EventLog(ground.machine.ids.fresh('life'));
-  const certificates = composeCertificates(ground, drivers, engine);
+  const events = new EventLog(context.machine.ids.fresh('life'));
+  const certificates = composeCertificates(context, drivers, engine);
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
-  const telemetry = composeTelemetry(ground, { ...drivers, engine, certificates, region, targets, listMachines });
+  const telemetry = composeTelemetry(context, { ...drivers, engine, certificates, region, targets, listMachines });
   const keeper = observerKeeper({
     target: OBSERVER_TARGET,
     engine,
-    clock: ground.machine.clock,
-    ids: ground.machine.ids,
-    timers: ground.machine.timers,
-    log: (text, refusal) => ground.log.info({ part: 'observer', refusal }, text),
+    clock: context.machine.clock,
+    ids: context.machine.ids,
+    timers: context.machine.timers,
+    log: (text, refusal) => context.log.info({ part: 'observer', refusal }, text),
   });
   const notifiers = createNotifiers({
-    fleet: ground.fleet.last.fleet.id,
+    fleet: context.fleet.last.fleet.id,
     files: notify,
     engine,
-    timers: ground.machine.timers,
-    means,
+    timers: context.machine.timers,
+    deps,
     // From the records alone: what is amiss with one target's disk or proxy delays no notice of another.
     redact: async (target, text) => {
-      const activation = (await admittedOf(ground.store, target))?.document.activation;
+      const activation = (await admittedOf(context.store, target))?.document.activation;
       if (activation === undefined) return text;
       const remote = drivers.agents.at(engine.machineOf(target));
       return remote === null
         ? drivers.workload.redact(activation, text)
         : redactThere(remote, target, activation, text);
     },
-    log: (text) => ground.log.info({ part: 'notify' }, text),
+    log: (text) => context.log.info({ part: 'notify' }, text),
   });
-  const backups = composeBackups(ground, drivers, engine);
-  const bindings: BindingWatch = new BindingWatch(ground, engine);
-  const ending = endingParts({ ground, drivers, engine, keeper, region, exit });
+  const backups = composeBackups(context, drivers, engine);
+  const bindings: BindingWatch = new BindingWatch(context, engine);
+  const ending = endingParts({ context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>
-    releaseIfDown(ground.store, drivers, target).catch((err: unknown) => {
-      if (!(err instanceof MachineSilent)) ground.log.warn({ err, target }, 'the state could not be closed');
+    releaseIfDown(context.store, drivers, target).catch((err: unknown) => {
+      if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');
     });
-  const polling = composePolling(ground, drivers, () => served);
+  const polling = composePolling(context, drivers, () => served);
   engine.subscribe((event) => {
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
@@ -147,50 +147,50 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     keeper.hear(event);
     // Everything else waits for the link to the observer that has just come up.
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
-    if (event.event !== 'progress') ground.log.info({ event }, event.event);
+    if (event.event !== 'progress') context.log.info({ event }, event.event);
   });
   const parts = {
-    ...apiParts(ground, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
+    ...apiParts(context, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
     backups: backups.parts,
     offsite: backups.offsite,
-    drafting: { ground, drivers },
+    drafting: { context, drivers },
     ending,
   };
-  const adoptions = new OpenAdoptions(ground.directories.state, ground.machine.timers, engine);
+  const adoptions = new OpenAdoptions(context.directories.state, context.machine.timers, engine);
   const adopt: ApiParts['adopt'] = async (...asked) => {
     adoptions.sweep();
-    return (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
+    return (await import('./adopt/actions.ts')).act({ context, drivers, engine, rehearsed }, ...asked);
   };
   const tenants = new TenantSockets();
-  const doctor: ApiParts['doctor'] = async () => [...(await parts.doctor()), ...(await tenants.doctor(ground))];
-  const machines = machineParts(ground, drivers.agents, engine);
+  const doctor: ApiParts['doctor'] = async () => [...(await parts.doctor()), ...(await tenants.doctor(context))];
+  const machines = machineParts(context, drivers.agents, engine);
   const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines, polling };
-  const server = apiServer(served, events, ground.log);
-  maintenanceRoute(server, parts, ground.store, ground.machine.clock);
+  const server = apiServer(served, events, context.log);
+  maintenanceRoute(server, parts, context.store, context.machine.clock);
   const startPage = pageRoutes(server, parts, {
-    store: ground.store,
-    ids: ground.machine.ids,
-    fleet: () => ground.fleet.last.fleet,
+    store: context.store,
+    ids: context.machine.ids,
+    fleet: () => context.fleet.last.fleet,
   });
   return ok({
     async start() {
-      const begunMs = ground.machine.clock.monotonicMs();
+      const begunMs = context.machine.clock.monotonicMs();
       // The engine restarts what died, and must know by then which services are this machine's.
       await region.inTurn(() => region.open());
       drivers.sites.routes.resume();
       await engine.start();
-      const tookMs = ground.machine.clock.monotonicMs() - begunMs;
-      ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
+      const tookMs = context.machine.clock.monotonicMs() - begunMs;
+      context.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
-      void inSlices(ground.fleet.last.targets, release);
-      void inSlices(ground.fleet.last.targets, (target) => drivers.routeSettings.follow(target));
+      void inSlices(context.fleet.last.targets, release);
+      void inSlices(context.fleet.last.targets, (target) => drivers.routeSettings.follow(target));
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
       policies.start();
       await certificates.start();
       backups.scheduler.look();
-      const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
+      const listening = await listenForRole(server, context.operatorSocket, context.machine.timers);
       if (!listening.ok) return listening;
       await telemetry.start();
       const observer = await engine.target(OBSERVER_TARGET);
@@ -198,8 +198,8 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       keeper.ensure();
       adoptions.sweep();
       await startPage();
-      await tenants.open({ ...ground, api: server, parts: served });
-      for (const target of ground.fleet.last.targets) polling.look(target);
+      await tenants.open({ ...context, api: server, parts: served });
+      for (const target of context.fleet.last.targets) polling.look(target);
       return ok('serving');
     },
     async stop() {
@@ -224,14 +224,14 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       drivers.router.close();
       await drivers.lease.close();
       drivers.workload.close();
-      await ground.store.close();
+      await context.store.close();
     },
   });
 }
 
 /** The fleet's own stops, whose directories are there from now on: a missing one holds everything. */
 async function stops(
-  { machine, fleet, directories, log }: Ground,
+  { machine, fleet, directories, log }: DaemonContext,
   unbound: () => Iterable<string>,
 ): Promise<FreezePort> {
   const { state } = directories;
@@ -261,14 +261,14 @@ async function stops(
 }
 
 async function engineOver(
-  ground: Ground,
+  context: DaemonContext,
   drivers: Drivers,
   holdObserver: (activation: string) => void,
   unbound: () => Iterable<string>,
   home: HomePort,
   policies: PolicyPort,
 ): Promise<EngineApi> {
-  const { machine, fleet, store } = ground;
+  const { machine, fleet, store } = context;
   const { clock, timers, ids } = machine;
   const { link, bootstrap } = drivers;
   const choose = chooseObserver({ observerTarget: OBSERVER_TARGET, link, bootstrap });
@@ -278,10 +278,10 @@ async function engineOver(
   });
   const local: MachinePorts = {
     release: drivers.release,
-    removal: createRemoval(ground, drivers),
+    removal: createRemoval(context, drivers),
     restore: drivers.backup,
     site: drivers.sites.port,
-    migration: createMigrations(ground, drivers),
+    migration: createMigrations(context, drivers),
     contracts: drivers.contracts,
     ...programPorts(drivers),
   };
@@ -291,15 +291,15 @@ async function engineOver(
       timers,
       ids,
       store,
-      ...machinePorts(ground, drivers, local),
+      ...machinePorts(context, drivers, local),
       route: drivers.routes,
       home,
       policies,
-      trust: createTrustJudge(ground.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
-      revocations: revocationFiles(ground.directories.releases, (text) => ground.log.warn({ part: 'engine' }, text)),
+      trust: createTrustJudge(context.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
+      revocations: revocationFiles(context.directories.releases, (text) => context.log.warn({ part: 'engine' }, text)),
       probe: probeExternal,
-      fullDisk: () => fullDisk([...Object.values(ground.directories), observerStore(ground.directories)]),
-      freeze: await stops(ground, unbound),
+      fullDisk: () => fullDisk([...Object.values(context.directories), observerStore(context.directories)]),
+      freeze: await stops(context, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,
@@ -315,7 +315,7 @@ async function engineOver(
       targets: () => [OBSERVER_TARGET].concat(fleet.last.targets.filter((target) => target !== OBSERVER_TARGET)),
       notifies: fleet.last.fleet.notify.length > 0,
       queueDepth: () => fleet.last.fleet.daemon.queueDepth,
-      onFault: (fault, target) => ground.log.error({ err: fault, target }, 'the engine hit an internal error'),
+      onFault: (fault, target) => context.log.error({ err: fault, target }, 'the engine hit an internal error'),
     },
   );
 }

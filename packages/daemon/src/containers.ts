@@ -4,7 +4,7 @@ import type { DriverTrial, ProcessManager } from '@idunn/drivers';
 import type { ReleaseImages } from '@idunn/drivers/containers';
 import type { Digest } from '@idunn/kernel';
 import { type ReleasePort, releaseDirectory } from '@idunn/release';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 
 interface ContainerParts {
   readonly images: ReleaseImages;
@@ -12,29 +12,29 @@ interface ContainerParts {
   trial(): Promise<DriverTrial>;
 }
 
-const opened = new WeakMap<Ground, Promise<ContainerParts>>();
+const opened = new WeakMap<DaemonContext, Promise<ContainerParts>>();
 
-const imagesDirectory = ({ directories }: Ground): string => join(directories.state, 'images');
+const imagesDirectory = ({ directories }: DaemonContext): string => join(directories.state, 'images');
 
 /** Loaded at the first use. */
-export function containersOn(ground: Ground): Promise<ContainerParts> {
-  const parts = opened.get(ground) ?? open(ground);
-  opened.set(ground, parts);
+export function containersOn(context: DaemonContext): Promise<ContainerParts> {
+  const parts = opened.get(context) ?? open(context);
+  opened.set(context, parts);
   return parts;
 }
 
-async function open(ground: Ground): Promise<ContainerParts> {
+async function open(context: DaemonContext): Promise<ContainerParts> {
   const driver = await import('@idunn/drivers/containers');
-  const { directories, machine } = ground;
-  const { id: fleet } = ground.fleet.last.fleet;
+  const { directories, machine } = context;
+  const { id: fleet } = context.fleet.last.fleet;
   // An engine may be started, or named in fleet.toml, after the first refusal.
   const socket = (): string =>
-    driver.engineSocket(ground.fleet.last.fleet.containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
+    driver.engineSocket(context.fleet.last.fleet.containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
   const engine = new driver.ContainerEngine(socket);
   const images = new driver.ReleaseImages({
     engine,
     fleet,
-    directory: imagesDirectory(ground),
+    directory: imagesDirectory(context),
     releaseDirectory: (release: Digest) => releaseDirectory(directories.releases, release),
   });
   const { runtime } = directories;
@@ -43,7 +43,7 @@ async function open(ground: Ground): Promise<ContainerParts> {
 }
 
 /** An image is fetched while its release is sealed, long before an incumbent is touched (I7), and goes with it. */
-export const withImages = <Port extends ReleasePort>(ground: Ground, port: Port): Port => ({
+export const withImages = <Port extends ReleasePort>(context: DaemonContext, port: Port): Port => ({
   ...port,
   async seal(plan, signal, progress) {
     const sealed = await port.seal(plan, signal, progress);
@@ -51,15 +51,15 @@ export const withImages = <Port extends ReleasePort>(ground: Ground, port: Port)
     const { program } = plan.launch;
     if (!sealed.ok || program.kind !== 'image') return sealed;
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });
-    const had = await (await containersOn(ground)).images.ensure(sealed.value.release, plan.launch, signal);
+    const had = await (await containersOn(context)).images.ensure(sealed.value.release, plan.launch, signal);
     return had.ok ? sealed : had;
   },
   async collect(keep, before) {
     await port.collect(keep, before);
-    await collectImages(ground);
+    await collectImages(context);
   },
 });
 
-export async function collectImages(ground: Ground): Promise<void> {
-  if (existsSync(imagesDirectory(ground))) await (await containersOn(ground)).images.collect();
+export async function collectImages(context: DaemonContext): Promise<void> {
+  if (existsSync(imagesDirectory(context))) await (await containersOn(context)).images.collect();
 }

@@ -70,7 +70,7 @@ export interface DaemonHost {
 }
 
 /** What the daemon stands on: the fleet's files, its directories, its records and its keys. */
-export interface Ground {
+export interface DaemonContext {
   readonly machine: DaemonHost;
   readonly fleet: FleetSource;
   readonly directories: Directories;
@@ -87,11 +87,11 @@ export interface Ground {
  * Opens the ground in the order in which it can be refused: nothing is made before everything that was written is
  * checked.
  */
-export async function openGround(
+export async function openDaemonContext(
   directory: string,
   machine: DaemonHost,
   logTo: (logs: string) => Logger,
-): Promise<Outcome<Ground>> {
+): Promise<Outcome<DaemonContext>> {
   const fleet = await openFleet(directory, machine.account, machine.clock);
   if (!fleet.ok) return fleet;
   const { directories } = fleet.value.last.fleet;

@@ -47,12 +47,12 @@ import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {
-  type AuthorizationBook,
+  type AuthorizationStore,
   accessTo,
   type BindingDocument,
   type BuildShelf,
   type ContractPort,
-  createAuthorizationBook,
+  createAuthorizationStore,
   createBuildShelf,
   createDigestMemo,
   createLocalReleaseService,
@@ -73,7 +73,7 @@ import {
 import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { withImages } from './containers.ts';
-import { type Ground, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
+import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
@@ -101,7 +101,7 @@ export interface Drivers {
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
   readonly source: GitSource;
   readonly subjects: CommitSubjects;
-  readonly authorizations: AuthorizationBook;
+  readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
   readonly runner: RunnerPort;
@@ -130,8 +130,8 @@ export interface Drivers {
 }
 
 /** Makes the drivers over the ground; starts the router when none runs. Everything else begins with the engine. */
-export async function createDrivers(ground: Ground, agents: Agents): Promise<Outcome<Drivers>> {
-  const { machine, directories, fleet, keyring, authority } = ground;
+export async function createDrivers(context: DaemonContext, agents: Agents): Promise<Outcome<Drivers>> {
+  const { machine, directories, fleet, keyring, authority } = context;
   const { clock, timers, ids } = machine;
   const { id } = fleet.last.fleet;
   const audience = { fleet: id, machine: machine.name };
@@ -145,7 +145,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
   const delegated = await delegatedGroup(id, timers);
   const observerProgram = await assembleObserver(directories.cache);
   if (!observerProgram.ok) return observerProgram;
-  await admitBindings(ground);
+  await admitBindings(context);
   const observerKey = await keyring.admit(OBSERVER_TARGET);
   if (!observerKey.ok) return observerKey;
   const { keyId, publicKey } = observerKey.value.record;
@@ -154,9 +154,9 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
 
   // What came with the packages of a region is read from the disk, so a service restarts before the region is up.
   const packaged = async () =>
-    fleet.last.fleet.region === undefined ? null : (await import('./region/packages/packaged.ts')).packagedIn(ground);
+    fleet.last.fleet.region === undefined ? null : (await import('./region/packages/packaged.ts')).packagedIn(context);
   const carried = async (secret: SecretGrant) => (await (await packaged())?.secret(secret)) ?? null;
-  const secrets = { secretStore: ground.secrets, home: machine.account.home, timers, carried };
+  const secrets = { secretStore: context.secrets, home: machine.account.home, timers, carried };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
   const deployKeys = join(directories.runtime, 'deploy-keys');
   // A daemon that died during a fetch left its key.
@@ -180,7 +180,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
       ssh: { find: (program) => findProgram(program, path), keys: deployKeys },
     },
   });
-  const authorizations = createAuthorizationBook({ store: ground.store, clock, fleet: id });
+  const authorizations = createAuthorizationStore({ store: context.store, clock, fleet: id });
 
   const builds = createBuildShelf({
     directory: join(directories.cache, 'builds'),
@@ -210,7 +210,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     containerRunner,
   );
   const digests = createDigestMemo(clock);
-  const packages = packagesOn(ground);
+  const packages = packagesOn(context);
   const releaseOptions: LocalReleaseOptions = {
     packages,
     digests,
@@ -220,8 +220,8 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     source,
     authorizations,
     builds,
-    served: (target) => builtLast(ground.store, target),
-    bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(ground.store)),
+    served: (target) => builtLast(context.store, target),
+    bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(context.store)),
     otherMachine: (name) => agents.forPlanning(name),
     runner,
     key: authority.signingKey,
@@ -245,32 +245,32 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
       },
     ],
   };
-  const local = withImages(ground, withBuildLogs(directories.logs, createLocalReleaseService(releaseOptions)));
+  const local = withImages(context, withBuildLogs(directories.logs, createLocalReleaseService(releaseOptions)));
   // The files' bytes are what counts, at the very moment of planning.
   const planAny: typeof local.planAny = async (request, signal) => {
-    const admitted = await admitBindings(ground, request.target);
+    const admitted = await admitBindings(context, request.target);
     if (lacksGit(fleet.last.fleet.bindings.get(request.target))) return gitMissing();
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
     if (agents.at(plan.machine) !== null) return planned;
-    const usable = await admitDrivers(ground, plan, request.retained === undefined);
+    const usable = await admitDrivers(context, plan, request.retained === undefined);
     if (!usable.ok) return usable;
     // A retained release is not built again.
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
-    const generated = await generateSecrets(ground, plan.target, needed);
+    const generated = await generateSecrets(context, plan.target, needed);
     if (!generated.ok) return generated;
     const readable = await checkReadable(plan.target, needed, secrets);
     return readable.ok ? planned : readable;
   };
-  const tools = createTools(ground, sandbox, local, digests);
+  const tools = createTools(context, sandbox, local, digests);
   const release: ReleaseService = {
     ...local,
     seal: tools.seal,
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async collect(keep, before) {
-      await retireSigners(ground);
+      await retireSigners(context);
       await local.collect(keep, async (one, sealed) => {
         if ((await (await packaged())?.keeps(one)) === true) return false;
         return before?.(one, sealed) ?? true;
@@ -281,7 +281,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
   const workload = createProcessDriver({
     ...secrets,
     lease,
-    managers: managersOn(ground),
+    managers: managersOn(context),
     bubblewrap,
     digests,
     fleet: id,
@@ -306,9 +306,9 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     clock,
     timers,
   });
-  void endRehearsals(workload, (text) => ground.log.warn({ part: 'rehearsals' }, text));
+  void endRehearsals(workload, (text) => context.log.warn({ part: 'rehearsals' }, text));
   // A manager may have kept a name over a reboot. What fails here is tried again at the next retirement.
-  void workload.clearManagers(null).catch((error: unknown) => ground.log.warn({ part: 'managers' }, String(error)));
+  void workload.clearManagers(null).catch((error: unknown) => context.log.warn({ part: 'managers' }, String(error)));
   const backup = createBackupDriver({
     scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
@@ -316,9 +316,9 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
       backupDirectory(backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding)),
     checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
     timers,
-    log: (text) => ground.log.warn({ part: 'backups' }, text),
+    log: (text) => context.log.warn({ part: 'backups' }, text),
   });
-  const fileServer = fileServerOn(ground, delegated);
+  const fileServer = fileServerOn(context, delegated);
   // The file server is given no secret.
   const redact = async (activation: string, text: string): Promise<string> =>
     isFileServer(activation) ? text : workload.redact(activation, text);
@@ -340,23 +340,23 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
   });
   const routing = await router.ensure();
   if (!routing.ok) return routing;
-  const routes = await composeRoutes(ground, router, redact);
+  const routes = await composeRoutes(context, router, redact);
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
     authority: authority.signingKey,
     observerPublicKey: publicKey,
-    anchors: (target) => [...keyring.anchors(target), ...ground.machines.signersOf(target)].slice(0, MAX_ANCHOR_KEYS),
+    anchors: (target) => [...keyring.anchors(target), ...context.machines.signersOf(target)].slice(0, MAX_ANCHOR_KEYS),
     clock,
     timers,
     ids,
-    log: (text) => ground.log.info({ part: 'observer-link' }, text),
+    log: (text) => context.log.info({ part: 'observer-link' }, text),
   });
   const bootstrap = await createBootstrapCorrelator({
     target: OBSERVER_TARGET,
     audience,
     anchors: [{ keyId, publicKey }],
-    store: ground.store,
+    store: context.store,
     clock,
     timers,
   });
@@ -375,7 +375,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     clock,
     timers,
     ids,
-    log: (part, text) => ground.log.info({ part }, text),
+    log: (part, text) => context.log.info({ part }, text),
   });
   const trial = { fleet: id, bubblewrap, delegated, uid: machine.user.uid, timers };
   const parts = {
@@ -398,13 +398,13 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     backup,
     router,
     routeFiles: routeFiles(routerFiles),
-    routeSettings: new RouteSettingsKeeper(ground, routeFiles(routerFiles), router),
+    routeSettings: new RouteSettingsKeeper(context, routeFiles(routerFiles), router),
     routes: {
       ...routes,
       stage: async (target, route, members) =>
         routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
     } satisfies FleetRoutes,
-    sites: composeSites(ground, { server: fileServer, port: routes, digests }),
+    sites: composeSites(context, { server: fileServer, port: routes, digests }),
     acme: createAcmeDriver(directories.state, timers),
     link,
     bootstrap,

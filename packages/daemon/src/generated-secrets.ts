@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { SecretGrant } from '@idunn/release';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { admittedSecrets } from './replicas.ts';
 
 /** Rails wants 64 characters, and Django 50. */
@@ -13,7 +13,7 @@ const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'the binding says gener
  * the admitted release started with is never replaced: if it is lost, a person must decide.
  */
 export async function generateSecrets(
-  { fleet, secrets, store }: Pick<Ground, 'fleet' | 'secrets' | 'store'>,
+  { fleet, secrets, store }: Pick<DaemonContext, 'fleet' | 'secrets' | 'store'>,
   target: string,
   needed: readonly SecretGrant[],
 ): Promise<Outcome<unknown>> {

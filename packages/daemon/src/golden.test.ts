@@ -29,7 +29,7 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { pino } from 'pino';
-import { ALL_KINDS, openGround } from './context.ts';
+import { ALL_KINDS, openDaemonContext } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
 import { restoreFleet } from './maintenance/restore.ts';
 import { archiverSite } from './maintenance/unpack.ts';
@@ -172,11 +172,11 @@ for (const release of GOLDEN_RELEASES) {
     writeFileSync(join(site.directory, 'fleet.toml'), `${text}[directories]\n${places.join('')}`, { mode: 0o600 });
     const file = goldenFile(release, 'fleet-backup.tar.gz');
     const answer = given(await restoreFleet(site, { file, confirm: null, reason: null }));
-    const ground = given(await openGround(site.directory, site, () => pino({ enabled: false })));
+    const context = given(await openDaemonContext(site.directory, site, () => pino({ enabled: false })));
     await using ends = new AsyncDisposableStack();
-    ends.defer(() => ground.store.close());
+    ends.defer(() => context.store.close());
 
-    const { fleet, faults } = ground.fleet.last;
+    const { fleet, faults } = context.fleet.last;
     assert.deepEqual([answer.backup.fleet, answer.backup.flaws, faults], ['main', [], []]);
     assert.deepEqual(
       answer.targets.map(({ target, stateRoot }) => [target, stateRoot]),
@@ -188,18 +188,18 @@ for (const release of GOLDEN_RELEASES) {
       ],
     );
     assert.deepEqual([fleet.region?.name, fleet.region?.machine], ['fra', 'web1']);
-    const { keys, unreadable } = await ground.keyring.list();
+    const { keys, unreadable } = await context.keyring.list();
     assert.deepEqual(
       [keys.map(({ name }) => name), unreadable],
       [['authority', 'notes', 'observer', 'site', 'web'], []],
     );
     // A keyring makes a key that is missing, so only the policy shows that this is the old one.
     assert.ok(
-      readFileSync(join(site.directory, 'policies/web.toml'), 'utf8').includes(ground.authority.record.publicKey),
+      readFileSync(join(site.directory, 'policies/web.toml'), 'utf8').includes(context.authority.record.publicKey),
     );
-    assert.equal(ground.machines.entry('raven')?.greeting?.platform, 'linux');
-    assert.equal(String(given(await ground.secrets.read('notes', 'TOKEN'))), 'open sesame');
-    const builds = await listRecords(ground.store, 'release', null);
+    assert.equal(context.machines.entry('raven')?.greeting?.platform, 'linux');
+    assert.equal(String(given(await context.secrets.read('notes', 'TOKEN'))), 'open sesame');
+    const builds = await listRecords(context.store, 'release', null);
     assert.equal(builds.filter(({ state }) => state === 'revoked').length, 1);
   });
 

@@ -18,7 +18,7 @@ import {
 import { faultsOf, renderFaults } from '@idunn/release';
 import { problemOf } from './api/answer.ts';
 import { compose } from './compose.ts';
-import { type DaemonHost, openGround } from './context.ts';
+import { type DaemonHost, openDaemonContext } from './context.ts';
 import { ending } from './ending.ts';
 import { fileLog } from './file-log.ts';
 import { MACHINE } from './machine.ts';
@@ -80,17 +80,17 @@ const machine: DaemonHost = {
 };
 
 async function serve(directory: string): Promise<Outcome<'serving'>> {
-  const ground = await openGround(directory, machine, fileLog);
-  if (!ground.ok) return ground;
-  const { log, fleet, operatorSocket } = ground.value;
+  const context = await openDaemonContext(directory, machine, fileLog);
+  if (!context.ok) return context;
+  const { log, fleet, operatorSocket } = context.value;
   let status = 0;
   let stopping = false;
-  const daemon = await compose(ground.value, () => {
+  const daemon = await compose(context.value, () => {
     if (values.systemd === true) status = FLEET_ENDED_STATUS;
     end();
   });
   if (!daemon.ok) {
-    await ground.value.store.close();
+    await context.value.store.close();
     return daemon;
   }
   const end: () => void = ending({

@@ -3,13 +3,13 @@ import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
 import { containersOn } from './containers.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 
 /** Both load the driver by `await import`: a fleet that does not use it never has it in memory. */
 interface ManagerEntry {
   /** Called once. It succeeds also while the outside system is away. */
-  open(ground: Ground): Promise<ProcessManager>;
-  trial(ground: Ground): Promise<DriverTrial>;
+  open(context: DaemonContext): Promise<ProcessManager>;
+  trial(context: DaemonContext): Promise<DriverTrial>;
 }
 
 export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> = {
@@ -24,8 +24,8 @@ export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> 
     trial: async ({ machine }) => (await import('@idunn/drivers/systemd')).trySystemd(machine.timers),
   },
   container: {
-    open: async (ground) => (await containersOn(ground)).manager,
-    trial: async (ground) => (await containersOn(ground)).trial(),
+    open: async (context) => (await containersOn(context)).manager,
+    trial: async (context) => (await containersOn(context)).trial(),
   },
   // Nomad
   nomad: {
@@ -38,12 +38,12 @@ export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> 
   },
 };
 
-export const managersOn = (ground: Ground): Managers => ({
+export const managersOn = (context: DaemonContext): Managers => ({
   // A manager may remember a name over a reboot, which the runtime directory does not outlive.
-  directory: join(ground.directories.state, 'managed'),
+  directory: join(context.directories.state, 'managed'),
   async open(driver) {
     const entry = MANAGERS[driver];
-    if (entry !== undefined) return ok(await entry.open(ground));
+    if (entry !== undefined) return ok(await entry.open(context));
     return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
   },
 });

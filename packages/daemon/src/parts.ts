@@ -30,9 +30,9 @@ import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { backupSettings } from './backups/settings.ts';
 import { buildParts } from './builds.ts';
 import type { CertificateService } from './certificates/parts.ts';
-import { type DaemonHost, type Ground, OBSERVER_TARGET } from './context.ts';
+import { type DaemonContext, type DaemonHost, OBSERVER_TARGET } from './context.ts';
 import type { Drivers } from './drivers.ts';
-import { ExecBook } from './exec/registry.ts';
+import { ExecRegistry } from './exec/registry.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { plannedPolicy } from './fleet/planned-policy.ts';
@@ -65,14 +65,14 @@ import { createVerifier } from './verify/verify.ts';
 
 /** What the API speaks for, over the real parts. */
 export function apiParts(
-  ground: Ground,
+  context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
   certificates: CertificateService,
   telemetry: Telemetry,
   isObserverCurrent: () => boolean,
 ): Omit<ApiParts, 'backups' | 'ending'> {
-  const { machine, fleet, store, keyring, directories, authority } = ground;
+  const { machine, fleet, store, keyring, directories, authority } = context;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();
   const observerStarted = firstLink(drivers.link, machine);
@@ -100,15 +100,15 @@ export function apiParts(
     drivers,
     releases: directories.releases,
     timers: machine.timers,
-    machines: ground.machines,
+    machines: context.machines,
     authorityKeys: [authority.record],
     async observerPublicKey() {
       const key = await keyring.signer(OBSERVER_TARGET);
       return key.ok ? key.value.record.publicKey : null;
     },
   });
-  const secrets = secretParts(ground);
-  const releases = releaseParts(ground, drivers, engine.releases);
+  const secrets = secretParts(context);
+  const releases = releaseParts(context, drivers, engine.releases);
   return {
     engine,
     clock: machine.clock,
@@ -147,7 +147,7 @@ export function apiParts(
       };
     },
     async fleet(about) {
-      const reading = await admitBindings(ground, undefined, about);
+      const reading = await admitBindings(context, undefined, about);
       if (!reading.ok) return reading;
       const { fleet: now, faults, targets } = reading.value;
       const answer: FleetAnswer = {
@@ -169,26 +169,26 @@ export function apiParts(
     },
     waitsOf(plan) {
       if (isStaticPlan(plan)) return null;
-      const bound = ground.fleet.last.fleet.bindings.get(plan.target);
+      const bound = context.fleet.last.fleet.bindings.get(plan.target);
       const explicit = bound === undefined ? [] : explicitWaits(bound);
       const { route, rehearsal } = withRehearsalTime(plan, explicit);
       return { holdMs: route && longestHoldMs(route, explicit), rehearsalMs: rehearsal?.timeoutMs ?? null };
     },
     upcomingOf(plan) {
       if (isStaticPlan(plan)) return [];
-      const bound = ground.fleet.last.fleet.bindings.get(plan.target);
-      const { schedule } = backupSettings(ground.directories, plan.target, bound?.binding);
-      return upcoming(plan.launch.jobs ?? [], schedule, ground.machine.clock.wallMs());
+      const bound = context.fleet.last.fleet.bindings.get(plan.target);
+      const { schedule } = backupSettings(context.directories, plan.target, bound?.binding);
+      return upcoming(plan.launch.jobs ?? [], schedule, context.machine.clock.wallMs());
     },
-    policyOf: (plan) => plannedPolicy(ground, plan),
+    policyOf: (plan) => plannedPolicy(context, plan),
     async outdatedPlan(target) {
-      const [admitted, reading] = await Promise.all([admittedDossier(store, target), admitBindings(ground, target)]);
+      const [admitted, reading] = await Promise.all([admittedDossier(store, target), admitBindings(context, target)]);
       const bound = reading.ok ? reading.value.fleet.bindings.get(target)?.digest : undefined;
       return admitted === null || bound === admitted.plan.bindingDigest ? null : admitted.plan;
     },
     async release(digest) {
       if (!isDigest(digest)) return refused(refusal('subject-unknown', `${digest} is not a digest`));
-      const incarnation = ground.machines.entries().length === 0 ? null : await incarnationOf(store, digest);
+      const incarnation = context.machines.entries().length === 0 ? null : await incarnationOf(store, digest);
       const plan = incarnation === null ? undefined : (await dossierOf(store, incarnation))?.plan;
       return ((plan && drivers.agents.at(plan.machine)) ?? drivers).release.installed(digest);
     },
@@ -216,50 +216,50 @@ export function apiParts(
       ids: machine.ids,
     }),
     execs: createExecService({
-      book: new ExecBook(store, machine.clock),
+      book: new ExecRegistry(store, machine.clock),
       ids: machine.ids,
       workload: drivers.workload,
       engine,
       admitted: (target) => admittedDossier(store, target),
       whyNot: async (plan) =>
-        whyOnlyHere(ground, plan, 'idunn exec works') ?? engine.whyStateGone(plan.target, plan.state),
+        whyOnlyHere(context, plan, 'idunn exec works') ?? engine.whyStateGone(plan.target, plan.state),
       permit: (build) => engine.releases.permit(build),
-      onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
+      onFault: (fault) => context.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
     secrets,
-    variables: variableParts(ground, { ...releases, secrets }),
-    routes: routeParts(ground, drivers),
-    graph: createGraph(ground, drivers.release),
-    graphViews: graphViews(ground, drivers.release, engine),
-    pushes: pushParts(ground, drivers.source),
+    variables: variableParts(context, { ...releases, secrets }),
+    routes: routeParts(context, drivers),
+    graph: createGraph(context, drivers.release),
+    graphViews: graphViews(context, drivers.release, engine),
+    pushes: pushParts(context, drivers.source),
     attended: async (only) => ({
-      ...(await attendedElsewhere(ground, drivers.agents, engine, only)),
+      ...(await attendedElsewhere(context, drivers.agents, engine, only)),
       ...(await attendedByTarget(drivers.attendant, machine.clock, only)),
     }),
     certificates,
     doctor: async () => [
-      ...(await observerStarted().then(() => doctorChecks(ground, drivers))),
-      ...(await driverChecks(ground)),
-      ...(await proxyChecks(ground, drivers.routes)),
+      ...(await observerStarted().then(() => doctorChecks(context, drivers))),
+      ...(await driverChecks(context)),
+      ...(await proxyChecks(context, drivers.routes)),
       ...(await drivers.routes.allowChecks()),
       ...(await certificates.doctor()),
       ...telemetry.doctor(),
     ],
     async keys() {
       const { keys, unreadable } = await keyring.list();
-      const builder = builderIdOf({ fleet: ground.fleet.last.fleet.id, machine: ground.machine.name });
+      const builder = builderIdOf({ fleet: context.fleet.last.fleet.id, machine: context.machine.name });
       const named = keys.map((key) => (key.name === 'authority' ? { ...key, builder } : key));
-      return { keys: [...named, ...keysElsewhere(ground), ...authorizerKeys(ground)], unreadable };
+      return { keys: [...named, ...keysElsewhere(context), ...authorizerKeys(context)], unreadable };
     },
     async createKey(target) {
       await fleet.read(target);
-      const why = whyBoundElsewhere(ground, target, 'idunn key create works');
+      const why = whyBoundElsewhere(context, target, 'idunn key create works');
       return why === null ? keyAnswer(target, await keyring.create(target)) : refused(why);
     },
-    rotateKey: (target, requester) => rotateSigner(ground, target, requester),
-    ...authorizationParts(ground, drivers.authorizations),
-    ...buildParts(ground, drivers.builds),
-    transferPackage: packageTransfers(ground, drivers, engine.releases),
+    rotateKey: (target, requester) => rotateSigner(context, target, requester),
+    ...authorizationParts(context, drivers.authorizations),
+    ...buildParts(context, drivers.builds),
+    transferPackage: packageTransfers(context, drivers, engine.releases),
     ...releases,
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,
@@ -267,7 +267,7 @@ export function apiParts(
 }
 
 /** The public halves of the signers that agents have made. */
-const keysElsewhere = ({ machines }: Ground): KeyAnswer[] =>
+const keysElsewhere = ({ machines }: DaemonContext): KeyAnswer[] =>
   machines.entries().flatMap(({ signers }) =>
     signers.map(({ target: name, keyId, publicKey, sinceMs }) => {
       return { name, purpose: 'service-signer', keyId, publicKey, createdAt: new Date(sinceMs).toISOString() };
@@ -275,7 +275,10 @@ const keysElsewhere = ({ machines }: Ground): KeyAnswer[] =>
   );
 
 /** What only the daemon can look at. */
-async function doctorChecks({ store, machine, directories, fleet }: Ground, drivers: Drivers): Promise<DoctorCheck[]> {
+async function doctorChecks(
+  { store, machine, directories, fleet }: DaemonContext,
+  drivers: Drivers,
+): Promise<DoctorCheck[]> {
   const history = await store.verifyHistory().then(
     (entries): DoctorCheck => good('record store', `checked at the start, and ${entries} entries of the history chain`),
     (error: unknown): DoctorCheck => ({

@@ -2,15 +2,15 @@ import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
 import type { PushParts } from './api/push-routes.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 
 const DEFAULT_MAX_BYTES = 1_024 ** 3;
 
 /** Pushed commits, for the targets whose bindings allow them now. */
-export function pushParts(ground: Ground, git: GitSource): PushParts {
+export function pushParts(context: DaemonContext, git: GitSource): PushParts {
   async function sourceOf(target: string): Promise<Outcome<Binding['source']>> {
-    const reading = await admitBindings(ground, target);
+    const reading = await admitBindings(context, target);
     if (!reading.ok) return reading;
     const source = reading.value.fleet.bindings.get(target)?.binding.source;
     if (source?.push === true) return ok(source);

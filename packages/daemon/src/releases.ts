@@ -16,7 +16,7 @@ import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { asRefused } from './machines/refusals.ts';
 import { readRecord, readStaticPlan } from './records.ts';
@@ -27,7 +27,7 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
 
 /** What a rollback could go to, and how a plan differs from what runs. These only read. */
 export function releaseParts(
-  { store }: Ground,
+  { store }: DaemonContext,
   drivers: Drivers,
   lives: Pick<ReleasesApi, 'barred'>,
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared' | 'stateChange' | 'sitePlan'> {

@@ -3,7 +3,7 @@ import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/parts.ts';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { credentialUsers } from './graph/admitted.ts';
 import { admittedSecrets } from './replicas.ts';
 
@@ -18,7 +18,7 @@ const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
   secrets.some((secret) => secret.name === name && 'storedFor' in secret && secret.storedAs === undefined);
 
 /** The stored secrets, held against the bindings as they were last read and against what is admitted. */
-export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
+export function secretParts({ secrets, fleet, store }: DaemonContext): SecretParts {
   const boundFor = (target: string): readonly SecretGrant[] => {
     const bound = fleet.last.fleet.bindings.get(target);
     return bound === undefined ? [] : boundSecrets(bound.binding);

@@ -3,7 +3,7 @@ import type { RoutePort, SitePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { createSiteDriver, FileServer, fileServerBuild, moveToScope, SiteRoutes } from '@idunn/drivers';
 import type { DigestMemo } from '@idunn/release';
-import { type Ground, ROUTED_SITES } from './context.ts';
+import { type DaemonContext, ROUTED_SITES } from './context.ts';
 
 /** What static targets stand on. */
 export interface Sites {
@@ -13,7 +13,7 @@ export interface Sites {
 }
 
 /** Starts nothing. It is made before the router's driver, which asks it for the process of a member. */
-export const fileServerOn = ({ machine, directories, fleet }: Ground, delegated: string | null): FileServer =>
+export const fileServerOn = ({ machine, directories, fleet }: DaemonContext, delegated: string | null): FileServer =>
   new FileServer({
     fleet: fleet.last.fleet.id,
     build: fileServerBuild(),
@@ -25,7 +25,7 @@ export const fileServerOn = ({ machine, directories, fleet }: Ground, delegated:
   });
 
 export function composeSites(
-  { machine, directories, log }: Ground,
+  { machine, directories, log }: DaemonContext,
   { server, port, digests }: { readonly server: FileServer; readonly port: RoutePort; readonly digests: DigestMemo },
 ): Sites {
   const routes = new SiteRoutes({

@@ -12,7 +12,7 @@ import {
   type DigestMemo,
   type ReleasePort,
 } from '@idunn/release';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 
 /** What runs in a sandbox over sealed files: the checkers of contracts, and compilers. */
 export interface Tools {
@@ -24,7 +24,7 @@ export interface Tools {
 }
 
 export function createTools(
-  { machine, directories, fleet, authority, log }: Ground,
+  { machine, directories, fleet, authority, log }: DaemonContext,
   sandbox: Omit<BubblewrapRunnerOptions, 'stages' | 'bubblewrap'> & { readonly bubblewrap: () => string | null },
   local: Pick<ReleasePort, 'seal' | 'installed'>,
   digests: DigestMemo,

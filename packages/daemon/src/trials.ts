@@ -3,7 +3,7 @@ import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
 import { catalogue } from '@idunn/kernel';
 import { compileRoute, fleetOn, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
-import type { Ground } from './context.ts';
+import type { DaemonContext } from './context.ts';
 import { MANAGERS } from './managers.ts';
 import { PROXIES } from './routes/proxies.ts';
 
@@ -17,39 +17,39 @@ export interface DriverUse {
 
 /** The drivers that a target needs of the machine. No other driver is ever tried, or loaded. */
 export function usesOf(
-  ground: Ground,
+  context: DaemonContext,
   workload: ManagerContract['driver'] | undefined,
   route: RouteContract | null,
   runners: Readonly<Record<string, { readonly kind: string }>>,
 ): readonly DriverUse[] {
   const uses: DriverUse[] = [];
   if (workload !== undefined)
-    uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(ground) });
+    uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(context) });
   if (Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile')) {
-    uses.push({ driver: 'container runner', verb: 'builds', trial: () => tryContainerRunner(ground) });
+    uses.push({ driver: 'container runner', verb: 'builds', trial: () => tryContainerRunner(context) });
   }
   if (route === null) return uses;
   const carrier = carrierFor(route);
   if (carrier !== 'router') {
     const driver = route.proxy?.driver ?? carrier;
-    uses.push({ driver, verb: 'carries', trial: () => PROXIES[carrier]?.trial(ground, route) });
+    uses.push({ driver, verb: 'carries', trial: () => PROXIES[carrier]?.trial(context, route) });
   }
-  const trial = async () => (await import('@idunn/drivers/firewall')).tryFirewall(ground.fleet.last.fleet.id);
+  const trial = async () => (await import('@idunn/drivers/firewall')).tryFirewall(context.fleet.last.fleet.id);
   return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;
 }
 
-async function tryContainerRunner({ fleet, machine }: Ground): Promise<DriverTrial> {
+async function tryContainerRunner({ fleet, machine }: DaemonContext): Promise<DriverTrial> {
   const { engineSocket, tryContainers } = await import('@idunn/drivers/containers');
   const runtime = machine.account.environment['XDG_RUNTIME_DIR'];
   return tryContainers(engineSocket(fleet.last.fleet.containers?.socket, runtime));
 }
 
 /** Which driver the bindings name for what, and what it proves. Targets with the same answer share a line. */
-export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck[]> {
-  const asked = [...fleetOn(ground.fleet.last.fleet, ground.machine.name).bindings].flatMap(([target, bound]) => {
+export async function driverChecks(context: DaemonContext): Promise<readonly DoctorCheck[]> {
+  const asked = [...fleetOn(context.fleet.last.fleet, context.machine.name).bindings].flatMap(([target, bound]) => {
     const { driver } = bound.binding.workload;
     const workload = Object.hasOwn(MANAGERS, driver) ? (driver as ManagerContract['driver']) : undefined;
-    return usesOf(ground, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
+    return usesOf(context, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
       ...use,
       target,
     }));
@@ -72,7 +72,10 @@ export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck
 }
 
 /** A proxy passes its trial also while it is down, so each of its routes is read as well. */
-export async function proxyChecks({ fleet }: Ground, routes: Pick<RoutePort, 'read'>): Promise<readonly DoctorCheck[]> {
+export async function proxyChecks(
+  { fleet }: DaemonContext,
+  routes: Pick<RoutePort, 'read'>,
+): Promise<readonly DoctorCheck[]> {
   const checks: DoctorCheck[] = [];
   for (const bound of fleet.last.fleet.bindings.values()) {
     const name = routeName(bound);

@@ -31,6 +31,8 @@ export * from './traffic/sites/index.ts';
 export type { ReaderAccount as Account } from './build/git/reader.ts';
 export type { ObserverDriver as ObserverLink } from './runtime/observer-link/observer-link.ts';
 export type * from './runtime/supervisor/manager.ts';
+// Released under these names.
+export type { CopyContext as CopySite } from './system/run-program.ts';
 export type * from './system/trial.ts';
 export * from './traffic/proxies/directory.ts';
 export * from './traffic/proxies/dispatch.ts';

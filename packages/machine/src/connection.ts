@@ -36,7 +36,7 @@ export interface PortCall {
   readonly args: readonly Json[];
 }
 
-export interface CallMeans {
+export interface CallDeps {
   readonly signal: AbortSignal;
   readonly progress: (note: Json) => void;
 }
@@ -47,7 +47,7 @@ export interface Caller extends Omit<MachineLink, 'roundTrip'> {
    * Throws `MachineSilent` at once while the machine is silent, and when it turns silent. Over a shorter loss the hub
    * asks again under the same request id. `bulk`: its answer gives way to all other messages.
    */
-  call(call: PortCall, means?: Partial<CallMeans> & { readonly bulk?: true }): Promise<Json>;
+  call(call: PortCall, deps?: Partial<CallDeps> & { readonly bulk?: true }): Promise<Json>;
   /** The events of the current session, in order. */
   subscribe(listener: (event: Json) => void): void;
   /** A moment of the agent's monotonic clock on the daemon's. */
@@ -59,7 +59,7 @@ export interface Caller extends Omit<MachineLink, 'roundTrip'> {
 /** The agent's end: what carries out the calls. */
 export interface Callee {
   /** `signal` is aborted when the caller's is, never by a lost connection. A throw reaches the caller as an error. */
-  answer(call: PortCall, means: CallMeans): Promise<Json>;
+  answer(call: PortCall, deps: CallDeps): Promise<Json>;
   /** A session has begun, and no call of it has come yet. `tell` drops events once that session has ended. */
   attached(welcome: Welcome, tell: (event: Json) => void): void;
   detached(): void;
@@ -85,7 +85,7 @@ export interface MachineEntry {
 }
 
 /** What the hub remembers across restarts. The reads are served from a local copy. */
-export interface MachineBook {
+export interface MachineRegistry {
   entry(name: string): MachineEntry | null;
   entries(): readonly MachineEntry[];
   /**

@@ -12,7 +12,7 @@ import { joinHub } from './join.ts';
 import { makeJoinCode } from './join-code.ts';
 import { MAX_FRAME_BYTES } from './limits.ts';
 import { createResponder } from './responder.ts';
-import { MemoryBook, TEST_GREETING, TEST_WELCOME, testKey } from './testing/pair.ts';
+import { MemoryRegistry, TEST_GREETING, TEST_WELCOME, testKey } from './testing/pair.ts';
 import { ScriptedCallee } from './testing/scripted.ts';
 
 const pem = (name: string): string =>
@@ -32,7 +32,7 @@ async function listen(t: TestContext, accept: (wire: MachineWire) => void, tls?:
 for (const scheme of ['ws', 'wss']) {
   test(`an agent joins, answers and is removed over ${scheme}`, async (t) => {
     const shared = { clock: systemClock(), timers: systemTimers, ids: randomIds, log() {} };
-    const book = new MemoryBook();
+    const book = new MemoryRegistry();
     const names = { fleet: 'test', machine: 'home' };
     const hub = createHub({ ...shared, ...names, key: testKey('hub'), book, welcome: () => TEST_WELCOME });
     t.after(() => hub.close());

@@ -1,6 +1,6 @@
 import { type Clock, type Ids, publicKeyOf, type SigningKey, type Timers } from '@idunn/kernel';
 import { jsonOf } from '@idunn/release';
-import type { Caller, DropReason, MachineBook, MachineWire, Welcome } from './connection.ts';
+import type { Caller, DropReason, MachineRegistry, MachineWire, Welcome } from './connection.ts';
 import { answerJoin } from './join.ts';
 import {
   HANDSHAKE_MS,
@@ -30,7 +30,7 @@ export interface MachineHubOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;
-  readonly book: MachineBook;
+  readonly book: MachineRegistry;
   readonly welcome: () => Welcome;
   readonly log: (line: string) => void;
 }

@@ -1,4 +1,6 @@
 export type * from './connection.ts';
+// Released under these names.
+export type { CallDeps as CallMeans, MachineRegistry as MachineBook } from './connection.ts';
 export { type AgentListener, dialHub, listenForAgents } from './edge.ts';
 export { createHub, type MachineHub, type MachineHubOptions } from './hub.ts';
 export { type JoinHubOptions, joinHub } from './join.ts';

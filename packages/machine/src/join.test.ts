@@ -18,8 +18,8 @@ async function invited(t: TestContext) {
   const { code, invitation } = makeJoinCode(randomIds, clock);
   pair.book.set('crow', { invitation });
   async function join(more: Partial<JoinHubOptions> = {}, passMs = 0): Promise<Outcome<JoinedHub>> {
-    const means = { dial: network.dial, timers: time.timers, ids: randomIds, greeting: TEST_GREETING };
-    const joined = joinHub({ ...means, code, key: testKey('crow'), ...more });
+    const deps = { dial: network.dial, timers: time.timers, ids: randomIds, greeting: TEST_GREETING };
+    const joined = joinHub({ ...deps, code, key: testKey('crow'), ...more });
     await time.pass(passMs);
     return joined;
   }

@@ -12,7 +12,7 @@ import {
   type Timers,
 } from '@idunn/kernel';
 import { jsonOf } from '@idunn/release';
-import type { DialHub, Greeting, JoinedHub, MachineBook } from './connection.ts';
+import type { DialHub, Greeting, JoinedHub, MachineRegistry } from './connection.ts';
 import { converse, refusalOf } from './converse.ts';
 import { isOpenInvitation, secretOf } from './join-code.ts';
 import { ABSENT_RETRY_MS, MAX_JOIN_ATTEMPTS } from './limits.ts';
@@ -29,7 +29,7 @@ const isSameProof = (one: string, other: string): boolean => timingSafeEqual(Buf
 
 /** The hub's side. The enrolment is durable before the answer. */
 export async function answerJoin(
-  { book, clock }: { readonly book: MachineBook; readonly clock: Clock },
+  { book, clock }: { readonly book: MachineRegistry; readonly clock: Clock },
   challenge: HubChallenge,
   join: JoinFrame,
 ): Promise<JoinAnswer> {
@@ -75,8 +75,8 @@ export async function joinHub(options: JoinHubOptions): Promise<Outcome<JoinedHu
   }
 }
 
-function joinOnce({ key, greeting, ids, ...means }: JoinHubOptions, secret: string): Promise<Outcome<JoinedHub>> {
-  return converse<JoinedHub>(means, (wire, challenge, end) => {
+function joinOnce({ key, greeting, ids, ...deps }: JoinHubOptions, secret: string): Promise<Outcome<JoinedHub>> {
+  return converse<JoinedHub>(deps, (wire, challenge, end) => {
     const join = { kind: 'join', publicKey: publicKeyOf(key.privateKey), nonce: ids.fresh('nonce'), greeting } as const;
     wire.send(JSON.stringify({ ...join, proof: proofOf(secret, challenge, join) }));
     return (text) => {

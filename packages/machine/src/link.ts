@@ -1,17 +1,17 @@
 import { MachineSilent, type MachineStanding } from '@idunn/authority';
 import { type Clock, catalogue, digestJson, type Ids, type Json } from '@idunn/kernel';
 import { type ClockOffset, measured, offsetAt } from './clock-offset.ts';
-import type { Caller, Greeting, MachineBook, Welcome } from './connection.ts';
+import type { Caller, Greeting, MachineRegistry, Welcome } from './connection.ts';
 import { BEGIN_WITHIN_MS, GRACE_MS, HUB_PATIENCE_MS, PING_MS } from './limits.ts';
 import { type AgentArrival, type AgentMessage, type DismissalCode, messageOf } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
 import { judgeArrival, withKnownCards } from './second-agent.ts';
 import type { HubSession } from './session.ts';
 
-export interface LinkMeans {
+export interface LinkDeps {
   readonly clock: Clock;
   readonly ids: Ids;
-  readonly book: MachineBook;
+  readonly book: MachineRegistry;
   readonly welcome: () => Welcome;
   readonly log: (line: string) => void;
   /** The monotonic clock without the hub's stalls. */
@@ -39,7 +39,7 @@ type LinkState =
 
 export class AgentLink {
   readonly #machine: string;
-  readonly #means: LinkMeans;
+  readonly #deps: LinkDeps;
   readonly #calls: OpenCalls;
   readonly #onStanding: (() => void)[] = [];
   readonly #onEvent: ((event: Json) => void)[] = [];
@@ -50,15 +50,15 @@ export class AgentLink {
   #refused: DismissalCode | null = null;
   heardAtMs: number | null = null;
 
-  constructor(machine: string, means: LinkMeans, silentSinceMs: number) {
+  constructor(machine: string, deps: LinkDeps, silentSinceMs: number) {
     this.#machine = machine;
-    this.#means = means;
+    this.#deps = deps;
     this.#state = { kind: 'silent', heardMs: silentSinceMs };
     this.#calls = new OpenCalls({
       machine,
-      ids: means.ids,
+      ids: deps.ids,
       session: () => (this.#state.kind === 'attached' ? this.#state.agent.session : null),
-      expiresAtMs: () => means.clock.monotonicMs() + BEGIN_WITHIN_MS - (this.#offsetNow()?.mostMs ?? 0),
+      expiresAtMs: () => deps.clock.monotonicMs() + BEGIN_WITHIN_MS - (this.#offsetNow()?.mostMs ?? 0),
     });
   }
 
@@ -67,9 +67,9 @@ export class AgentLink {
     onStanding: (listener) => void this.#onStanding.push(listener),
     subscribe: (listener) => void this.#onEvent.push(listener),
     greeting: () => this.#greeting(),
-    call: (call, means = {}) =>
+    call: (call, deps = {}) =>
       this.#standing().kind === 'attached'
-        ? this.#calls.call(call, means)
+        ? this.#calls.call(call, deps)
         : Promise.reject(new MachineSilent(this.#machine)),
     // The earliest moment that it can have been, so that nothing looks fresher than it is.
     toOwnMs: (agentMs) => agentMs + (this.#offsetNow()?.leastMs ?? -agentMs),
@@ -77,7 +77,7 @@ export class AgentLink {
 
   /** Begins a session with the agent, or dismisses it. */
   arrive(agent: ArrivedAgent): void {
-    const { book, clock, log } = this.#means;
+    const { book, clock, log } = this.#deps;
     const before = this.#state;
     const entry = book.entry(this.#machine);
     const { atMs, startedAtMs } = agent.arrival;
@@ -97,7 +97,7 @@ export class AgentLink {
     const isSame = before.kind !== 'silent' && before.agent.arrival.startedAtMs === startedAtMs;
     if (!isSame || known?.bootId !== greeting.bootId) this.#calls.giveUp();
     this.#greeted = greeting;
-    const nowMs = this.#means.listenedMs();
+    const nowMs = this.#deps.listenedMs();
     this.#state = { kind: 'attached', agent, heardMs: nowMs, pingedMs: nowMs, owesPong: false };
     this.#refused = null;
     this.heardAtMs = clock.monotonicMs();
@@ -105,7 +105,7 @@ export class AgentLink {
     if (digestJson(entry?.greeting ?? null) !== digestJson(greeting)) {
       book.greeted(this.#machine, greeting).catch((error: unknown) => this.#complain(error));
     }
-    agent.session.send({ kind: 'welcome', welcome: this.#means.welcome() });
+    agent.session.send({ kind: 'welcome', welcome: this.#deps.welcome() });
     this.#ping();
     this.#calls.askAgain();
     log(`${this.#machine} is attached.`);
@@ -115,8 +115,8 @@ export class AgentLink {
   take(session: HubSession, message: Exclude<AgentMessage, AgentArrival>): void {
     const state = this.#state;
     if (state.kind !== 'attached' || state.agent.session !== session) return;
-    state.heardMs = this.#means.listenedMs();
-    this.heardAtMs = this.#means.clock.monotonicMs();
+    state.heardMs = this.#deps.listenedMs();
+    this.heardAtMs = this.#deps.clock.monotonicMs();
     // The bounds of the agent's clock may be why the call was late.
     if (message.kind === 'late' && !state.owesPong) this.#ping();
     if (message.kind === 'pong') state.owesPong = false;
@@ -128,14 +128,14 @@ export class AgentLink {
   lose(session: HubSession): void {
     const state = this.#state;
     if (state.kind !== 'attached' || state.agent.session !== session) return;
-    this.#state = { kind: 'lost', agent: state.agent, heardMs: state.heardMs, lostMs: this.#means.listenedMs() };
+    this.#state = { kind: 'lost', agent: state.agent, heardMs: state.heardMs, lostMs: this.#deps.listenedMs() };
     session.close();
   }
 
   tick(nowMs: number): void {
     const state = this.#state;
     if (state.kind === 'lost' && nowMs - state.lostMs >= GRACE_MS) {
-      this.#means.log(`${this.#machine} is silent.`);
+      this.#deps.log(`${this.#machine} is silent.`);
       this.#fallSilent(state.lostMs - state.heardMs < HUB_PATIENCE_MS ? state.lostMs : state.heardMs);
     }
     if (state.kind !== 'attached') return;
@@ -146,10 +146,10 @@ export class AgentLink {
   /** The machine's entry has changed. An agent whose key has lost its rights is dismissed at once. */
   changed(): void {
     const state = this.#state;
-    const entry = this.#means.book.entry(this.#machine);
+    const entry = this.#deps.book.entry(this.#machine);
     if (state.kind !== 'silent' && (entry?.removed !== null || entry.publicKey !== state.agent.publicKey)) {
       if (state.kind === 'attached') state.agent.dismiss(entry?.removed ? 'agent-removed' : 'agent-not-enrolled');
-      this.#fallSilent(this.#means.listenedMs());
+      this.#fallSilent(this.#deps.listenedMs());
     } else this.#tell(this.#onStanding, undefined);
   }
 
@@ -159,28 +159,28 @@ export class AgentLink {
   }
 
   #standing(): MachineStanding {
-    const { removed, publicKey } = this.#means.book.entry(this.#machine) ?? {};
+    const { removed, publicKey } = this.#deps.book.entry(this.#machine) ?? {};
     if (removed) return { kind: 'removed', destroyed: removed.destroyed };
     const invited = publicKey === null ? ({ invited: true } as const) : null;
     return this.#state.kind === 'silent'
-      ? { kind: 'silent', sinceMs: this.#state.heardMs + this.#means.stalledMs(), ...invited }
+      ? { kind: 'silent', sinceMs: this.#state.heardMs + this.#deps.stalledMs(), ...invited }
       : { kind: 'attached', bootId: this.#state.agent.arrival.greeting.bootId };
   }
 
   #greeting(): Greeting | null {
     if (this.#state.kind !== 'silent') return this.#greeted;
-    return this.#means.book.entry(this.#machine)?.greeting ?? null;
+    return this.#deps.book.entry(this.#machine)?.greeting ?? null;
   }
 
   #offsetNow(): ClockOffset | null {
-    return this.#offset && offsetAt(this.#offset, this.#means.clock.monotonicMs());
+    return this.#offset && offsetAt(this.#offset, this.#deps.clock.monotonicMs());
   }
 
   #ping(): void {
     if (this.#state.kind !== 'attached') return;
-    this.#state.pingedMs = this.#means.listenedMs();
+    this.#state.pingedMs = this.#deps.listenedMs();
     this.#state.owesPong = true;
-    this.#state.agent.session.send({ kind: 'ping', sentAtMs: this.#means.clock.monotonicMs(), open: this.#calls.ids });
+    this.#state.agent.session.send({ kind: 'ping', sentAtMs: this.#deps.clock.monotonicMs(), open: this.#calls.ids });
   }
 
   #fallSilent(sinceMs: number): void {
@@ -201,6 +201,6 @@ export class AgentLink {
   }
 
   #complain(error: unknown): void {
-    this.#means.log(`The hub could not take in what ${this.#machine} said: ${messageOf(error)}`);
+    this.#deps.log(`The hub could not take in what ${this.#machine} said: ${messageOf(error)}`);
   }
 }

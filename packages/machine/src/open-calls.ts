@@ -5,12 +5,12 @@ import { MAX_ASKS, MAX_OPEN_CALLS, MAX_WAITING_CALLS } from './limits.ts';
 import { type AgentMessage, whyUnsendable } from './messages.ts';
 import type { HubSession } from './session.ts';
 
-type Means = NonNullable<Parameters<Caller['call']>[1]>;
+type Deps = NonNullable<Parameters<Caller['call']>[1]>;
 
 interface OpenCall extends PromiseWithResolvers<Json> {
   readonly id: string;
   readonly call: PortCall;
-  readonly means: Means;
+  readonly deps: Deps;
   asks: number;
 }
 
@@ -36,22 +36,22 @@ export class OpenCalls {
     return [...this.#open.keys()];
   }
 
-  async call(call: PortCall, means: Means): Promise<Json> {
+  async call(call: PortCall, deps: Deps): Promise<Json> {
     const { machine, ids, session } = this.#options;
     const why = this.#waiting.length < MAX_WAITING_CALLS ? whyUnsendable(call.args) : `${MAX_WAITING_CALLS} calls wait`;
     if (why !== null) throw new Error(`${call.method} cannot be sent to ${machine}: ${why}`);
-    const open = { ...Promise.withResolvers<Json>(), id: ids.fresh('call'), call, means, asks: 0 };
+    const open = { ...Promise.withResolvers<Json>(), id: ids.fresh('call'), call, deps, asks: 0 };
     const abort = (): void => session()?.send({ kind: 'abort', id: open.id });
-    means.signal?.addEventListener('abort', abort);
+    deps.signal?.addEventListener('abort', abort);
     this.#waiting.push(open);
     this.#admit();
-    return open.promise.finally(() => means.signal?.removeEventListener('abort', abort));
+    return open.promise.finally(() => deps.signal?.removeEventListener('abort', abort));
   }
 
   take(message: Extract<AgentMessage, { id: string }>): void {
     const open = this.#open.get(message.id);
     if (open === undefined) return;
-    if (message.kind === 'progress') return open.means.progress?.(message.note);
+    if (message.kind === 'progress') return open.deps.progress?.(message.note);
     if (message.kind === 'late') this.#ask(open);
     else {
       this.#open.delete(open.id);
@@ -82,7 +82,7 @@ export class OpenCalls {
   #ask(open: OpenCall): void {
     const session = this.#options.session();
     if (session === null) return;
-    const { id, call, means } = open;
+    const { id, call, deps } = open;
     open.asks += 1;
     if (open.asks > MAX_ASKS) {
       // The link is too slow, or breaks too often. No copy is under way: each was late, or its session is over.
@@ -97,8 +97,8 @@ export class OpenCalls {
       method: call.method,
       args: call.args,
       expiresAtMs: this.#options.expiresAtMs(),
-      bulk: means.bulk === true,
-      aborted: means.signal?.aborted === true,
+      bulk: deps.bulk === true,
+      aborted: deps.signal?.aborted === true,
     });
   }
 }

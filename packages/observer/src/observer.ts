@@ -25,7 +25,7 @@ import {
   type VerifiedPresence,
   verifyPresence,
 } from '@idunn/readiness';
-import type { Book } from './ledger/ledger.ts';
+import type { ObserverLedger } from './ledger/ledger.ts';
 import type { Trails } from './ledger/trails.ts';
 import { REFRESH_MS } from './limits.ts';
 import { pages } from './voice/pages.ts';
@@ -60,7 +60,7 @@ export interface ObserverPorts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly audience: Header['audience'];
-  readonly book: Book;
+  readonly ledger: ObserverLedger;
   readonly trails: Trails;
   readonly voice: Voice;
   /** Pushes lines on every link, those of one call together. */
@@ -84,7 +84,7 @@ export interface Observer {
 
 /** Correlates what the authority published with what the workloads say, and tells every change at once. */
 export function createObserver(ports: ObserverPorts): Observer {
-  const { clock, timers, audience, book, trails, voice } = ports;
+  const { clock, timers, audience, ledger, trails, voice } = ports;
   const byActivation = new Map<string, Heard>();
   const byKey = new Map<IncarnationKey, Heard>();
   /** The newest words of activations that were replaced. */
@@ -93,7 +93,7 @@ export function createObserver(ports: ObserverPorts): Observer {
   let cancelRefresh: (() => void) | null = null;
   let activated: (activation: string) => void = () => undefined;
 
-  for (const [key, record] of book.incarnations()) attend(key, record);
+  for (const [key, record] of ledger.incarnations()) attend(key, record);
 
   /** Takes up the current activation of an incarnation, or drops what was current. */
   function attend(key: IncarnationKey, record: IncarnationRecord | null): void {
@@ -129,7 +129,7 @@ export function createObserver(ports: ObserverPorts): Observer {
 
   /** The anchor is keyed by target; Expected names which of its keys vouches for this incarnation. */
   function signerOf({ expected }: IncarnationRecord) {
-    return book.anchor(expected.target)?.keys.find(({ keyId }) => keyId === expected.signer);
+    return ledger.anchor(expected.target)?.keys.find(({ keyId }) => keyId === expected.signer);
   }
 
   /** An activation that made room may return: what it said last waits for it, and its trail stays. */
@@ -144,7 +144,7 @@ export function createObserver(ports: ObserverPorts): Observer {
 
   /** The activations that can never be current again take their trails with them. */
   function forget(key: IncarnationKey, livingBefore: readonly string[]): void {
-    const living = livingActivations(book.incarnation(key));
+    const living = livingActivations(ledger.incarnation(key));
     for (const activation of livingBefore) {
       if (living.includes(activation)) continue;
       parked.delete(activation);
@@ -179,7 +179,7 @@ export function createObserver(ports: ObserverPorts): Observer {
   }
 
   function correlationOf(heard: Heard): Correlated {
-    const record = book.incarnation(heard.key);
+    const record = ledger.incarnation(heard.key);
     if (record === null) throw new Error(`${heard.key} is attended without a record`);
     return correlate({
       key: heard.key,
@@ -205,7 +205,7 @@ export function createObserver(ports: ObserverPorts): Observer {
   /** One timer for each activation, set anew only when it fires: no presence moves it, nobody scans. */
   function watchFreshness(heard: Heard): void {
     if (heard.staleTimer !== null || heard.newest === null) return;
-    const freshnessMs = book.incarnation(heard.key)?.expected.health.freshnessMs ?? 0;
+    const freshnessMs = ledger.incarnation(heard.key)?.expected.health.freshnessMs ?? 0;
     const ageMs = clock.monotonicMs() - heard.newest.receivedAtMs;
     if (!isFresh(ageMs, freshnessMs)) return;
     heard.staleTimer = timers.after(Math.floor(freshnessMs - ageMs) + 1, () => {
@@ -253,7 +253,7 @@ export function createObserver(ports: ObserverPorts): Observer {
         return [change.key];
       case 'anchor':
       case 'anchor-removed':
-        return [...book.incarnations()]
+        return [...ledger.incarnations()]
           .filter(([, { expected }]) => expected.target === change.target)
           .map(([key]) => key);
       case 'none':
@@ -261,7 +261,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     }
   }
 
-  const isActivated = (key: IncarnationKey): boolean => (book.incarnation(key)?.current ?? null) !== null;
+  const isActivated = (key: IncarnationKey): boolean => (ledger.incarnation(key)?.current ?? null) !== null;
 
   async function conclude(durable: Promise<void>, then: () => void): Promise<void> {
     try {
@@ -273,7 +273,7 @@ export function createObserver(ports: ObserverPorts): Observer {
   }
 
   function takeUp(key: IncarnationKey): void {
-    attend(key, book.incarnation(key));
+    attend(key, ledger.incarnation(key));
     const heard = byKey.get(key);
     if (heard === undefined) return;
     if (heard.newest !== null) settle(heard);
@@ -307,13 +307,13 @@ export function createObserver(ports: ObserverPorts): Observer {
 
     instruct(request, header, answer) {
       const reply = (refused: Refusal | null) => answer(voice.ack(header.requestId, header.subject, refused));
-      if (header.sequence <= book.requestSequence) {
-        const reason = `Request ${header.sequence} came after ${book.requestSequence}.`;
+      if (header.sequence <= ledger.requestSequence) {
+        const reason = `Request ${header.sequence} came after ${ledger.requestSequence}.`;
         return reply(refusal('request-replayed', reason));
       }
       const about = incarnationOf(request);
-      const livingBefore = about === null ? [] : livingActivations(book.incarnation(about));
-      const { outcome, durable } = book.carryOut(request, header.sequence);
+      const livingBefore = about === null ? [] : livingActivations(ledger.incarnation(about));
+      const { outcome, durable } = ledger.carryOut(request, header.sequence);
       const touched = outcome.ok ? keysOf(outcome.value) : [];
       // Taken away at once, given only once it is durable.
       for (const key of touched) if (!isActivated(key)) attend(key, null);
@@ -325,7 +325,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     },
 
     roster() {
-      const standings = [...book.incarnations()].map(([key]) => standingOf(key));
+      const standings = [...ledger.incarnations()].map(([key]) => standingOf(key));
       const all = pages(standings);
       const last = all.pop() ?? [];
       return [...all.map((page) => voice.batch('roster', page)), voice.batch('roster-end', last)];

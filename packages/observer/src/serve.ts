@@ -11,7 +11,7 @@ import {
 import { peerOf } from '@idunn/kernel/ownership';
 import { openTrails } from './edge/sqlite-trails.ts';
 import type { ObserverLaunch } from './launch/launch-document.ts';
-import { openBook } from './ledger/ledger.ts';
+import { openLedger } from './ledger/ledger.ts';
 import { daemonLinks } from './link/daemon-links.ts';
 import { createObserver } from './observer.ts';
 import { workloadConnections } from './presence/workload-connections.ts';
@@ -36,19 +36,19 @@ export interface ServePorts {
 export async function serve(ports: ServePorts): Promise<{ close(): Promise<void> }> {
   const { store, launch, authority, clock, timers, log, fail } = ports;
   const { audience } = launch.header;
-  const book = await openBook(store, audience);
+  const ledger = await openLedger(store, audience);
   const trails = openTrails(ports.storeDirectory, clock.bootId);
   const voice = createVoice({
     key: ports.signerKey,
     audience,
-    era: book.era,
+    era: ledger.era,
     self: { incarnation: launch.incarnation, activation: launch.activation },
   });
   const links = daemonLinks({ voice, authority, audience, timers, log });
   const tell = (...lines: readonly string[]): void => links.tell(...lines);
-  const observer = createObserver({ clock, timers, audience, book, trails, voice, tell, log, fail });
+  const observer = createObserver({ clock, timers, audience, ledger, trails, voice, tell, log, fail });
   const workloads = workloadConnections({ observer, clock, timers, otherUser, yieldTo: ports.yieldTo, log });
-  links.serve(observer, () => book.requestSequence);
+  links.serve(observer, () => ledger.requestSequence);
   const servers = [
     await listenPrivately(
       join(ports.socketDirectory, 'presence.sock'),

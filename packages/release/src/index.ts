@@ -19,9 +19,9 @@ export { verifyAuthorization } from './authorization/frozen.ts';
 export { AUTHORIZATION_KIND } from './authorization/record.ts';
 export {
   type AcceptedAuthorization,
-  type AuthorizationBook,
+  type AuthorizationStore,
   type Authorized,
-  createAuthorizationBook,
+  createAuthorizationStore,
 } from './authorization/store.ts';
 export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
@@ -169,6 +169,10 @@ export type { TrustPolicy } from './trust/schema.ts';
 // Aliases for the names that were released.
 
 export { syncPath, writeDurably } from './adapters/files.ts';
+export {
+  type AuthorizationStore as AuthorizationBook,
+  createAuthorizationStore as createAuthorizationBook,
+} from './authorization/store.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';

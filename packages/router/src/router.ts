@@ -14,7 +14,7 @@ import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
 import type { RouteMetrics, SwitchReport } from './proxy/route-counts.ts';
-import { SettingsBook } from './proxy/settings-cache.ts';
+import { SettingsCache } from './proxy/settings-cache.ts';
 import type { ShareRequest } from './proxy/share.ts';
 import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';
@@ -48,7 +48,7 @@ export interface RouterMetrics {
 /** All routes of one fleet, what serves them and what is remembered of them. */
 export class Router {
   readonly membership: Membership;
-  readonly settings: SettingsBook;
+  readonly settings: SettingsCache;
   readonly #accessLog: AccessLog;
   readonly #options: RouterOptions;
   readonly #places: Places;
@@ -64,7 +64,7 @@ export class Router {
   private constructor(options: RouterOptions) {
     this.#options = options;
     this.#accessLog = new AccessLog({ ...options, directory: options.accessDirectory });
-    this.settings = new SettingsBook(routeSettingsDirectory(options.stateFile), this.#accessLog, options.log);
+    this.settings = new SettingsCache(routeSettingsDirectory(options.stateFile), this.#accessLog, options.log);
     this.settings.reload(null);
     this.#observations = new Observations(options.clock);
     const surroundings = { ...options, inheritance: options.inheritance ?? NOTHING_INHERITED };

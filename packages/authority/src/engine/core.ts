@@ -8,10 +8,10 @@ import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { EngineEvent } from './api.ts';
 import type { DiskWatch } from './incidents/disk-watch.ts';
-import type { IncidentBook } from './incidents/incident-tracker.ts';
+import type { IncidentTracker } from './incidents/incident-tracker.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { ReleaseBook } from './life/release-registry.ts';
+import type { ReleaseRegistry } from './life/release-registry.ts';
 import type { TakeOffs } from './life/take-offs.ts';
 import type { TargetMachines } from './machines/target-machines.ts';
 import type { StateQuestions } from './state/state-questions.ts';
@@ -23,7 +23,7 @@ export interface EngineCore {
   readonly journal: Journal;
   readonly library: Library;
   readonly reader: ReaderContext;
-  readonly incidents: IncidentBook;
+  readonly incidents: IncidentTracker;
   /** Without it, no disk is looked at. */
   readonly disks?: DiskWatch;
   readonly stopped: boolean;
@@ -32,7 +32,7 @@ export interface EngineCore {
   /** Reads other targets for a transaction; `null` if it asks nothing of them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
-  readonly releases?: { readonly book: ReleaseBook; readonly takeOffs: TakeOffs };
+  readonly releases?: { readonly book: ReleaseRegistry; readonly takeOffs: TakeOffs };
   /** Without it, every target is on the engine's own machine. */
   readonly machines?: TargetMachines;
   /** Without it, no rule of trust is looked at. */

@@ -19,32 +19,32 @@ import type {
   TargetView,
   Withdrawal,
 } from './api.ts';
-import { BatchBook } from './batches/batch-runner.ts';
+import { BatchRunner } from './batches/batch-runner.ts';
 import type { EngineCore } from './core.ts';
 import { portsOf } from './evidence/taken-ports.ts';
-import { GraphBook } from './graph/graph-reader.ts';
+import { GraphReader } from './graph/graph-reader.ts';
 import { inSlices } from './in-slices.ts';
 import { DiskWatch } from './incidents/disk-watch.ts';
-import { type Causes, IncidentBook } from './incidents/incident-tracker.ts';
+import { type Causes, IncidentTracker } from './incidents/incident-tracker.ts';
 import { LinkWatch } from './incidents/link-watch.ts';
 import { RouteWatch } from './incidents/route-watch.ts';
-import { StopBook } from './incidents/stop-watch.ts';
+import { StopWatch } from './incidents/stop-watch.ts';
 import { UnrecordedWatch } from './incidents/unrecorded-watch.ts';
 import { VerdictWatch } from './incidents/verdict-watch.ts';
 import { takeIn } from './intake/intake.ts';
 import { withdraw } from './intake/withdraw.ts';
-import { JobBook } from './jobs/job-scheduler.ts';
+import { JobScheduler } from './jobs/job-scheduler.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
 import { ReleaseDesk } from './life/release-desk.ts';
 import { TargetMachines } from './machines/target-machines.ts';
-import { MoveBook } from './region/move-coordinator.ts';
+import { MoveCoordinator } from './region/move-coordinator.ts';
 import { troubleReporter } from './region/region-troubles.ts';
 import { Collections } from './removal/collect.ts';
-import { ReplicaBook } from './replicas/replica-coordinator.ts';
+import { ReplicaCoordinator } from './replicas/replica-coordinator.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
 import { Shunning } from './replicas/shunning.ts';
-import { RolloutBook } from './rollout/rollout-control.ts';
+import { RolloutControl } from './rollout/rollout-control.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site/site-watch.ts';
 import { StateCheck } from './state/state-check.ts';
@@ -89,7 +89,7 @@ export function createEngine(
     machines,
     journal,
     library,
-    incidents: new IncidentBook(
+    incidents: new IncidentTracker(
       ports,
       journal,
       (event) => core.emit(event),
@@ -158,7 +158,7 @@ export function createEngine(
     },
   };
 
-  const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
+  const replicas = new ReplicaCoordinator(core, { actors, actorOf, submit: (command) => api.submit(command) });
   const releases: ReleaseDesk = new ReleaseDesk({
     core,
     actors,
@@ -170,11 +170,11 @@ export function createEngine(
     takeOff: (target, wish) => releases.takeOff(target, wish),
   });
   const collections = new Collections(core, actors);
-  const jobs = new JobBook(core);
-  const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
-  const graph = new GraphBook(core, actors, replicas);
-  const moves = new MoveBook(core, actorOf);
-  const rollouts = new RolloutBook(core, actors);
+  const jobs = new JobScheduler(core);
+  const batches = new BatchRunner(core, (command) => api.submit(command), decideBatch);
+  const graph = new GraphReader(core, actors, replicas);
+  const moves = new MoveCoordinator(core, actorOf);
+  const rollouts = new RolloutControl(core, actors);
   const routes = new RouteWatch(core, () => actors.values());
   const states: StateCheck = new StateCheck(core, actors);
   const stateWatch = new StateWatch(core, states);
@@ -185,7 +185,7 @@ export function createEngine(
     const { observerTarget } = options;
     return observerTarget === null || (actors.get(observerTarget)?.record?.value.admitted ?? null) !== null;
   });
-  const stops = new StopBook(core, (target) => {
+  const stops = new StopWatch(core, (target) => {
     for (const actor of target === WHOLE_FLEET ? actors.values() : replicas.actorsOf(target)) {
       actor.wake();
       moves.changed(actor.target);

@@ -5,12 +5,12 @@ import type { TargetActor } from './actor/actor.ts';
 import type { EngineCore } from './core.ts';
 import type { RouteWatch } from './incidents/route-watch.ts';
 import type { VerdictWatch } from './incidents/verdict-watch.ts';
-import type { ReplicaBook } from './replicas/replica-coordinator.ts';
+import type { ReplicaCoordinator } from './replicas/replica-coordinator.ts';
 import type { Shunning } from './replicas/shunning.ts';
 
 interface Audience {
   readonly actors: ReadonlyMap<string, TargetActor>;
-  readonly replicas: ReplicaBook;
+  readonly replicas: ReplicaCoordinator;
   readonly routes: RouteWatch;
   readonly shunning: Shunning;
   readonly verdicts: VerdictWatch;

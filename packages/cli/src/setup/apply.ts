@@ -10,7 +10,7 @@ import { commandLine } from '../render/setup.ts';
 import { ensureCurrent } from '../upgrade/versions.ts';
 import type { SetupAction, SetupChange } from './model.ts';
 
-export interface SetupSite {
+export interface SetupContext {
   readonly environment: Environment;
   readonly located: { readonly directory: string };
   readonly directories: FleetDirectories;
@@ -22,7 +22,7 @@ const DONE = answered('done');
 
 /** Makes the changes in order, and stops at the first that fails. */
 export async function applyChanges(
-  site: SetupSite,
+  context: SetupContext,
   changes: readonly SetupChange[],
   onDone: (change: SetupChange) => void = () => undefined,
 ): Promise<Answer<unknown>> {
@@ -30,7 +30,7 @@ export async function applyChanges(
   process.umask(0o022);
   for (const change of changes) {
     for (const action of change.actions) {
-      const done = await perform(site, action, change);
+      const done = await perform(context, action, change);
       if (!done.ok) return done;
     }
     onDone(change);
@@ -38,8 +38,8 @@ export async function applyChanges(
   return DONE;
 }
 
-async function perform(site: SetupSite, action: SetupAction, change: SetupChange): Promise<Answer<unknown>> {
-  const { environment, unit } = site;
+async function perform(context: SetupContext, action: SetupAction, change: SetupChange): Promise<Answer<unknown>> {
+  const { environment, unit } = context;
   switch (action.kind) {
     case 'directory':
       return answered(await mkdir(action.path, { recursive: true, mode: 0o755 }));
@@ -50,7 +50,7 @@ async function perform(site: SetupSite, action: SetupAction, change: SetupChange
     case 'run':
       return run(environment, action, change);
     case 'keep-version':
-      return answered(await ensureCurrent(site));
+      return answered(await ensureCurrent(context));
     case 'await-manager':
       return until(
         environment,
@@ -62,7 +62,7 @@ async function perform(site: SetupSite, action: SetupAction, change: SetupChange
       if (await isRunning(action.pid)) process.kill(action.pid, 'SIGTERM');
       return untilGone(environment, [action.pid]);
     case 'end-fleet': {
-      const ending = await createClient(operatorSocket(site.directories)).endFleet({ removed: false });
+      const ending = await createClient(operatorSocket(context.directories)).endFleet({ removed: false });
       return ending.ok ? untilGone(environment, Object.values(ending.value.processes)) : ending;
     }
     case 'unit':

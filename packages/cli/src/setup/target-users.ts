@@ -4,7 +4,7 @@ import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { installedUnit, unitOf } from '../edge/unit.ts';
 import { accountsOf, createAccount, namesFor, withAccounts } from './accounts.ts';
-import { applyChanges, type SetupSite } from './apply.ts';
+import { applyChanges, type SetupContext } from './apply.ts';
 import { existingAccounts, readRecord, recordFileOf } from './look.ts';
 import { NOTHING_MADE, writeRecord } from './model.ts';
 
@@ -13,7 +13,7 @@ const LOCK_ATTEMPTS = 1_000;
 const RETRY_MS = 100;
 
 /** The fleet that a command is about, if `idunn setup` has set it up. */
-export async function setUpFleet(environment: Environment, options: { fleet?: string }): Promise<SetupSite | null> {
+export async function setUpFleet(environment: Environment, options: { fleet?: string }): Promise<SetupContext | null> {
   const opened = await openContext(environment, options);
   const unit = opened.ok ? await installedUnit(environment, opened.value.located.directory) : null;
   return opened.ok && unit !== null ? { ...opened.value, unit } : null;
@@ -41,7 +41,7 @@ export async function createUsers(
   const opened = await openContext(environment, { fleet: directory });
   if (!opened.ok) return opened;
   const id = (await fleetIdIn(directory)) ?? '';
-  const site = { ...opened.value, unit: unitOf(environment, id) };
+  const context = { ...opened.value, unit: unitOf(environment, id) };
   const file = recordFileOf(environment, id);
   // Two runs of `init` at once would each write the record without the other's users.
   const lock = await lockUsers(environment);
@@ -49,7 +49,7 @@ export async function createUsers(
     const record = await readRecord(file);
     if (!record.ok) return record;
     const actions = [writeRecord(file, withAccounts(record.value ?? NOTHING_MADE, missing))];
-    return await applyChanges(site, [{ what: 'record the users', actions }, ...missing.map(createAccount)]);
+    return await applyChanges(context, [{ what: 'record the users', actions }, ...missing.map(createAccount)]);
   } finally {
     if (lock.kind === 'held') lock.release();
   }

@@ -17,7 +17,7 @@ const STOP_MS = { orderly: 15_000, most: 30_000 };
 const SETTLE_LIMIT_MS = 120_000;
 const LOOK_MS = 100;
 
-export interface UpgradeSite {
+export interface UpgradeContext {
   readonly context: Context;
   readonly versions: string;
   readonly unit: Unit | null;
@@ -26,7 +26,7 @@ export interface UpgradeSite {
   readonly onRecordsAside: (file: string | null) => void;
 }
 
-export function upgradeEffects({ context, versions, unit, say, onRecordsAside }: UpgradeSite): UpgradeEffects {
+export function upgradeEffects({ context, versions, unit, say, onRecordsAside }: UpgradeContext): UpgradeEffects {
   const { client, located, environment } = context;
   let allowInterrupts = (): void => undefined;
   return {

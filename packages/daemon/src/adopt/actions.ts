@@ -2,22 +2,22 @@ import type { Requester } from '@idunn/authority';
 import type { AdoptionRequest, AdoptionResults } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { whyBoundElsewhere, whyOnlyHere } from '../machines/refusals.ts';
-import type { AdoptionMeans } from './deps.ts';
+import type { AdoptionDeps } from './deps.ts';
 import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
 import { releaseRoute, returnState } from './move-out.ts';
 
 /** Does one action of `idunn adopt`. None of them changes who runs or writes: the command asks the engine for that. */
 export async function act(
-  means: AdoptionMeans,
+  deps: AdoptionDeps,
   request: AdoptionRequest,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<AdoptionResults[keyof AdoptionResults]>> {
-  const { ground, engine } = means;
+  const { context, engine } = deps;
   const { target } = request;
   const elsewhere =
-    whyBoundElsewhere(ground, target, 'idunn adopt works') ??
-    whyOnlyHere(ground, { target, machine: engine.machineOf(target) }, 'idunn adopt works');
+    whyBoundElsewhere(context, target, 'idunn adopt works') ??
+    whyOnlyHere(context, { target, machine: engine.machineOf(target) }, 'idunn adopt works');
   if (elsewhere !== null) return refused(elsewhere);
   const view = await engine.target(target);
   const needsRest = request.action !== 'return' || !request.dryRun;
@@ -26,14 +26,14 @@ export async function act(
   }
   switch (request.action) {
     case 'plan':
-      return planAhead(means, request, signal);
+      return planAhead(deps, request, signal);
     case 'rehearse':
-      return rehearseMove(means, request, by, signal);
+      return rehearseMove(deps, request, by, signal);
     case 'pack':
-      return packForRestore(means, request, by, signal);
+      return packForRestore(deps, request, by, signal);
     case 'return':
-      return returnState(means, request, signal);
+      return returnState(deps, request, signal);
     case 'release':
-      return releaseRoute(means, request);
+      return releaseRoute(deps, request);
   }
 }

@@ -1,11 +1,11 @@
 import type { EngineApi } from '@idunn/authority';
 import type { AdoptionRequest } from '@idunn/client';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Rehearsed } from './rehearsed.ts';
 
-export interface AdoptionMeans {
-  readonly ground: Ground;
+export interface AdoptionDeps {
+  readonly context: DaemonContext;
   readonly drivers: Drivers;
   readonly engine: EngineApi;
   readonly rehearsed: Rehearsed;

@@ -7,7 +7,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
 import { backupDirectory, backupSettings } from '../backups/settings.ts';
-import type { AdoptionMeans, RequestOf } from './deps.ts';
+import type { AdoptionDeps, RequestOf } from './deps.ts';
 
 /** While nobody serves, the target is planned for the backup, the restore and the deployment. */
 const PLANS = 3;
@@ -17,7 +17,7 @@ const HELPERS = 3;
 type StatefulPlan = Plan & { readonly state: StateContract };
 
 export async function planAhead(
-  { drivers }: AdoptionMeans,
+  { drivers }: AdoptionDeps,
   { target }: RequestOf<'plan'>,
   signal: AbortSignal,
 ): Promise<Outcome<AdoptionPlan>> {
@@ -36,16 +36,16 @@ export async function planAhead(
 
 /** Builds the release, then does on a copy all that the move will do, and times it. The unit serves meanwhile. */
 export async function rehearseMove(
-  means: AdoptionMeans,
+  deps: AdoptionDeps,
   request: RequestOf<'rehearse'>,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<AdoptionRehearsal>> {
-  const { ground, drivers, rehearsed } = means;
+  const { context, drivers, rehearsed } = deps;
   const { target, stores } = request;
-  const { clock, ids } = ground.machine;
+  const { clock, ids } = context.machine;
   const askedMs = clock.monotonicMs();
-  const plan = await planOf(means, request, signal);
+  const plan = await planOf(deps, request, signal);
   if (!plan.ok) return plan;
   const planMs = clock.monotonicMs() - askedMs;
   const { launch, state, health, rehearsal } = plan.value;
@@ -54,7 +54,7 @@ export async function rehearseMove(
     if (why !== null) return refused(why);
   }
   // A restore goes by the release that served last, if there is one.
-  const restored = (await new BackupKeeper(ground, drivers).servedPlan(target))?.state;
+  const restored = (await new BackupKeeper(context, drivers).servedPlan(target))?.state;
   if (restored !== undefined && restored?.root !== state.root) {
     const remedy = `Run idunn remove ${target}, which keeps its state and its binding, and adopt again.`;
     return refused(refusal('adopt-target-busy', `${target} has served from another state root.`, { remedy }));
@@ -67,7 +67,7 @@ export async function rehearseMove(
   const begunMs = clock.monotonicMs();
   return withOriginals<AdoptionRehearsal>(scratch, { id, stores, isLive: true }, signal, async (root) => {
     const file = join(dirname(root), 'rehearsal.tar.gz');
-    const facts = factsOf(means, plan.value, by, null);
+    const facts = factsOf(deps, plan.value, by, null);
     const bytes = await packOriginals(root, { draft: `${file}.partial`, file, facts }, scratch.siteOf(id, signal));
     if (!bytes.ok) return bytes;
     const packedMs = clock.monotonicMs();
@@ -91,21 +91,21 @@ export async function rehearseMove(
 
 /** Writes the originals into the target's backup directory, where they stay as the state at the adoption. */
 export async function packForRestore(
-  means: AdoptionMeans,
+  deps: AdoptionDeps,
   request: RequestOf<'pack'>,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<{ readonly file: string }>> {
   const { target, stores, unit } = request;
-  const { directories, fleet, machine } = means.ground;
-  const plan = await planOf(means, request, signal);
+  const { directories, fleet, machine } = deps.context;
+  const plan = await planOf(deps, request, signal);
   if (!plan.ok) return plan;
-  const facts = factsOf(means, plan.value, by, `adopted from ${unit}`);
+  const facts = factsOf(deps, plan.value, by, `adopted from ${unit}`);
   const settings = backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding);
   const file = join(await backupDirectory(settings), fileNameOf(facts));
   const id = machine.ids.fresh('adopt');
   const draft = join(dirname(file), `.${id}.partial`);
-  const { scratch } = means.drivers.backup;
+  const { scratch } = deps.drivers.backup;
   const packed = await withOriginals(scratch, { id, stores, isLive: false, draft }, signal, (root) =>
     packOriginals(root, { draft, file, facts }, scratch.siteOf(id, signal)),
   );
@@ -113,7 +113,7 @@ export async function packForRestore(
 }
 
 async function planOf(
-  { drivers }: AdoptionMeans,
+  { drivers }: AdoptionDeps,
   { target, commit, stores }: RequestOf<'rehearse' | 'pack'>,
   signal: AbortSignal,
 ): Promise<Outcome<StatefulPlan>> {
@@ -140,12 +140,12 @@ function whyUnfit({ target, launch, state, rehearsal }: StatefulPlan, { original
   return way === null ? null : refusal('adopt-state-fixed', `${target} may go on using ${original}: ${way}.`);
 }
 
-const factsOf = ({ ground }: AdoptionMeans, plan: StatefulPlan, { actor }: Requester, reason: string | null) => ({
+const factsOf = ({ context }: AdoptionDeps, plan: StatefulPlan, { actor }: Requester, reason: string | null) => ({
   schema: 'idunn.backup-manifest/v1' as const,
   fleet: plan.fleet,
   target: plan.target,
   kind: 'manual' as const,
-  takenAt: new Date(ground.machine.clock.wallMs()).toISOString(),
+  takenAt: new Date(context.machine.clock.wallMs()).toISOString(),
   actor,
   reason,
   revision: plan.source.commit,

@@ -4,16 +4,16 @@ import { outermost, returnStores } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
-import type { AdoptionMeans, RequestOf } from './deps.ts';
+import type { AdoptionDeps, RequestOf } from './deps.ts';
 
 /** Gives the unit the writes that were made under Idunn. */
 export async function returnState(
-  { ground, drivers, engine }: AdoptionMeans,
+  { context, drivers, engine }: AdoptionDeps,
   request: RequestOf<'return'>,
   signal: AbortSignal,
 ): Promise<Outcome<{ readonly keptIn: readonly string[] }>> {
   const { target, id, root, stores, dryRun } = request;
-  const served = await new BackupKeeper(ground, drivers).servedPlan(target);
+  const served = await new BackupKeeper(context, drivers).servedPlan(target);
   const gone = await engine.whyStateGone(target, served?.state ?? null);
   if (gone !== null) return refused(gone);
   const change = changeOf(request, served?.state ?? null);
@@ -43,10 +43,10 @@ function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: State
 
 /** A target that is down keeps its address. The unit needs it back; the next deployment takes it anew. */
 export async function releaseRoute(
-  { ground, drivers }: AdoptionMeans,
+  { context, drivers }: AdoptionDeps,
   { target, route }: RequestOf<'release'>,
 ): Promise<Outcome<Record<string, never>>> {
-  const served = await new BackupKeeper(ground, drivers).servedPlan(target);
+  const served = await new BackupKeeper(context, drivers).servedPlan(target);
   for (const name of new Set([route ?? [], served?.route?.name ?? []].flat())) {
     const read = await drivers.routes.read(name);
     if (read.kind === 'seen' && read.value.members.some((one) => !one.incarnation.startsWith(`${target}@`))) continue;

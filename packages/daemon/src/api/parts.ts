@@ -41,7 +41,7 @@ import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
-import type { DraftMeans } from '../new-service/draft.ts';
+import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
@@ -88,7 +88,7 @@ export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 
 
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */
 export interface ApiParts {
-  readonly drafting?: Omit<DraftMeans, 'isKnown' | 'unproven'>;
+  readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'>;
   /** Who asks over this connection, as far as it can be proven, and how it is known. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { BackupKeeper, IDUNN } from './keeper.ts';
 
@@ -23,12 +23,12 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
   const newest = backup(9);
   const others = [backup(5, { kind: 'manual' }), backup(4, { fleet: 'there' }), backup(3, {}, 'app_keep-me.tar.gz')];
   const kept = [newest, backup(8), ...others];
-  const ground = {
+  const context = {
     fleet: { last: { fleet: { id: 'here' } } },
     store: { commit: async () => {} },
     machine: { clock: { wallMs: () => 0 } },
   };
-  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
   t.mock.method(keeper, 'list', async () => ok({ backups: [...kept, backup(2), backup(1)], unreadable: [] }));
   await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
   assert.deepEqual(readdirSync(directory).toSorted(), kept.map(({ file }) => basename(file)).toSorted());
@@ -45,12 +45,12 @@ test('a cut that opens while a backup finds its directory stops that backup', as
   t.after(() => rmSync(work, { recursive: true }));
   const directory = join(work, 'backups');
   const cut = { whole: false, backup: '/b/1' };
-  const ground = {
+  const context = {
     store: { get: async () => ({ value: existsSync(directory) ? { cut } : {} }) },
     machines: { entry: () => null },
     machine: { clock: { wallMs: () => 0 } },
   };
-  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
   t.mock.method(keeper, 'servedPlan', async () => ({ source: {}, state: {} }) as Plan);
   const settings = { directory, isOwn: true, schedule: null, keep: 2 };
   const taken = await keeper.take({ target: 'app', kind: 'scheduled', by: IDUNN }, t.signal, settings);
@@ -65,11 +65,11 @@ test('further attempts of a failed migration never displace the backup from befo
     return { file: join(directory, name), bytes: 0, manifest: { target: 'app', kind: 'deployment' } } as BackupFile;
   });
   const cut = { whole: false, backup: join(directory, 'first') };
-  const ground = {
+  const context = {
     store: { get: async () => ({ value: { cut } }), commit: async () => {} },
     machine: { clock: { wallMs: () => 0 } },
   };
-  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
   t.mock.method(keeper, 'scheduled', async () => backups);
   t.mock.method(keeper, 'settingsOf', () => ({ directory, isOwn: true, schedule: null, keep: 1 }));
   await keeper.note(backups[0] ?? assert.fail());

@@ -4,7 +4,7 @@ import { askedEntry, type EngineApi, lastServed, onDuty, type Requester } from '
 import { type BackupFile, type BackupListing, fileNameOf, hasSoundDatabases, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { whyOnlyHere } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
@@ -24,25 +24,29 @@ type StatefulPlan = Plan & { readonly state: StateContract };
 
 /** Takes, lists, checks and prunes the backups of a fleet's targets, and writes what it does into the history. */
 export class BackupKeeper {
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #drivers: Pick<Drivers, 'backup' | 'release'>;
   readonly #engine: Pick<EngineApi, 'whyStateGone'> | undefined;
 
   /** Whoever takes backups gives the engine. */
-  constructor(ground: Ground, drivers: Pick<Drivers, 'backup' | 'release'>, engine?: Pick<EngineApi, 'whyStateGone'>) {
+  constructor(
+    context: DaemonContext,
+    drivers: Pick<Drivers, 'backup' | 'release'>,
+    engine?: Pick<EngineApi, 'whyStateGone'>,
+  ) {
     this.#engine = engine;
-    this.#ground = ground;
+    this.#context = context;
     this.#drivers = drivers;
   }
 
   settingsOf(target: string): BackupSettings {
-    const { directories, fleet } = this.#ground;
+    const { directories, fleet } = this.#context;
     return backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding);
   }
 
   /** The plan of the release that served last; `null` if none did, or the service has left with its data. */
   async servedPlan(target: string): Promise<Plan | null> {
-    const { store } = this.#ground;
+    const { store } = this.#context;
     const record = await readRecord(store, 'target', target);
     const last = record === null || record.down?.left === true ? null : lastServed(record);
     return last === null ? null : readServicePlan(store, last.plan);
@@ -54,7 +58,7 @@ export class BackupKeeper {
     settings = this.settingsOf(order.target),
   ): Promise<Outcome<BackupFile>> {
     const { target, kind, by, to } = order;
-    const { clock, ids } = this.#ground.machine;
+    const { clock, ids } = this.#context.machine;
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
     const { fleet, source, state, launch } = plan.value;
@@ -66,7 +70,7 @@ export class BackupKeeper {
     const file = isFile ? to : join(to ?? (await backupDirectory(settings)), fileNameOf(about));
     // It would pass for a good backup of the old schema, and in time displace those that are.
     // Nothing is awaited between this reading and the backup's turn, so a migration that begins later waits for it.
-    const record = await readRecord(this.#ground.store, 'target', target);
+    const record = await readRecord(this.#context.store, 'target', target);
     const cut = record?.cut;
     if (cut?.whole === false) {
       const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
@@ -81,7 +85,7 @@ export class BackupKeeper {
     const { bytes, manifest } = taken.value;
     // Nobody reads the answer to a scheduled backup.
     const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
-    if (findings.length > 0) this.#ground.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
+    if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
     await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
     return taken;
   }
@@ -89,7 +93,7 @@ export class BackupKeeper {
   async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
-    const id = this.#ground.machine.ids.fresh('check');
+    const id = this.#context.machine.ids.fresh('check');
     return this.#drivers.backup.check({ id, file, state: plan.value.state }, signal);
   }
 
@@ -107,7 +111,7 @@ export class BackupKeeper {
     const isOurs = ({ file, manifest }: BackupFile): boolean =>
       basename(file) === fileNameOf(manifest) &&
       manifest.kind === kind &&
-      manifest.fleet === this.#ground.fleet.last.fleet.id &&
+      manifest.fleet === this.#context.fleet.last.fleet.id &&
       manifest.target === target;
     const listed = await this.list(target, settings);
     return listed.ok ? listed.value.backups.filter(isOurs) : [];
@@ -140,7 +144,7 @@ export class BackupKeeper {
     await this.record(IDUNN, 'backup.taken', target, { file, bytes, digest });
     if (kind !== 'deployment') return;
     // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
-    const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
+    const cut = (await readRecord(this.#context.store, 'target', target))?.cut;
     await this.prune(target, this.settingsOf(target), file, kind, cut?.backup ? [cut.backup] : []);
   }
 
@@ -150,7 +154,7 @@ export class BackupKeeper {
     const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
     if (!planned.ok) return planned;
     const { plan } = planned.value;
-    const elsewhere = whyOnlyHere(this.#ground, plan, 'backups and restores work');
+    const elsewhere = whyOnlyHere(this.#context, plan, 'backups and restores work');
     if (elsewhere !== null) return refused(elsewhere);
     const { state } = plan;
     return state === null
@@ -159,7 +163,7 @@ export class BackupKeeper {
   }
 
   async record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {
-    const { store, machine } = this.#ground;
+    const { store, machine } = this.#context;
     await store.commit({
       mutations: [],
       history: [askedEntry(by, { kind, subject, atMs: machine.clock.wallMs(), body })],

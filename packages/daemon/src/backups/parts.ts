@@ -5,7 +5,7 @@ import type { BackupFile } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { nextTime } from '@idunn/release';
 import type { BackupParts, OffsiteParts } from '../api/parts.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { localBackup } from '../offsite/local.ts';
 import { composeOffsite } from '../offsite/parts.ts';
@@ -17,7 +17,7 @@ import { scheduledSettings } from './settings.ts';
 
 /** The backups of a fleet: what the API speaks for, and the scheduler, which begins with its first `look`. */
 export function composeBackups(
-  ground: Ground,
+  context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
 ): {
@@ -26,8 +26,8 @@ export function composeBackups(
   readonly offsite: OffsiteParts;
   readonly uploader: OffsiteUploader;
 } {
-  const { fleet, machine } = ground;
-  const keeper = new BackupKeeper(ground, drivers, engine);
+  const { fleet, machine } = context;
+  const keeper = new BackupKeeper(context, drivers, engine);
   const look = (): void => scheduler.look();
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
   const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
@@ -39,7 +39,7 @@ export function composeBackups(
     const awaited = uploader.awaited(own).map(({ file }) => file);
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
   };
-  const { parts: offsite, uploader } = composeOffsite(ground, { keeper, source: drivers.source, look, prune }, engine);
+  const { parts: offsite, uploader } = composeOffsite(context, { keeper, source: drivers.source, look, prune }, engine);
   const scheduler: BackupScheduler = new BackupScheduler({
     keeper: {
       settingsOf,
@@ -53,7 +53,7 @@ export function composeBackups(
     report: (...said) => engine.reportBackups(...said),
     clock: machine.clock,
     timers: machine.timers,
-    log: (text) => ground.log.warn({ part: 'backups' }, text),
+    log: (text) => context.log.warn({ part: 'backups' }, text),
   });
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {

@@ -12,7 +12,7 @@ export const OVERDUE_MS = 3_600_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overdue', 'backup-unrestorable']);
 const UNRESTORABLE: ReadonlySet<IncidentCode> = new Set(['backup-unrestorable']);
 
-export interface SchedulerMeans {
+export interface SchedulerDeps {
   readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
   /** Targets that have a binding file, and whether it is free of faults. */
   readonly targets: () => ReadonlyMap<string, boolean>;
@@ -36,7 +36,7 @@ interface Watched {
 
 /** Takes scheduled backups, one at a time in the fleet. Missed times are made up for by one backup. */
 export class BackupScheduler {
-  readonly #means: SchedulerMeans;
+  readonly #deps: SchedulerDeps;
   readonly #watched = new Map<string, Watched>();
   /** Targets with state whose binding has a fault. */
   readonly #faulty = new Set<string>();
@@ -44,8 +44,8 @@ export class BackupScheduler {
   #cancelTimer: (() => void) | null = null;
   #working: Promise<void> | null = null;
 
-  constructor(means: SchedulerMeans) {
-    this.#means = means;
+  constructor(deps: SchedulerDeps) {
+    this.#deps = deps;
   }
 
   /** Takes up changed bindings and begins what is due. It never waits, so a disk that hangs still opens an incident. */
@@ -54,7 +54,7 @@ export class BackupScheduler {
     this.#follow();
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
-      this.#means.settled?.();
+      this.#deps.settled?.();
       this.#rest();
     });
     this.#rest();
@@ -67,14 +67,14 @@ export class BackupScheduler {
   }
 
   #follow(): void {
-    const targets = this.#means.targets();
+    const targets = this.#deps.targets();
     for (const target of new Set([...targets.keys(), ...this.#watched.keys(), ...this.#faulty])) {
       // A typing mistake in a binding must not end its backups.
       if (targets.get(target) === false) continue;
-      if (this.#faulty.delete(target) && !this.#watched.has(target)) this.#means.report(target, new Map());
-      const { schedule, ...rest } = this.#means.keeper.settingsOf(target);
+      if (this.#faulty.delete(target) && !this.#watched.has(target)) this.#deps.report(target, new Map());
+      const { schedule, ...rest } = this.#deps.keeper.settingsOf(target);
       if (schedule === null) {
-        if (this.#watched.delete(target)) this.#means.report(target, new Map());
+        if (this.#watched.delete(target)) this.#deps.report(target, new Map());
       } else if (JSON.stringify({ ...rest, schedule }) !== JSON.stringify(this.#watched.get(target)?.settings)) {
         this.#watched.set(target, { settings: { ...rest, schedule }, dueMs: 'unread', failure: null });
       }
@@ -82,11 +82,11 @@ export class BackupScheduler {
   }
 
   async #hasState(target: string): Promise<boolean> {
-    return ((await this.#means.keeper.servedPlan(target))?.state ?? null) !== null;
+    return ((await this.#deps.keeper.servedPlan(target))?.state ?? null) !== null;
   }
 
   async #work(): Promise<void> {
-    for (const [target, isValid] of this.#means.targets()) {
+    for (const [target, isValid] of this.#deps.targets()) {
       if (!isValid && (await this.#hasState(target).catch(() => true))) this.#faulty.add(target);
     }
     for (const [target, watched] of this.#watched) {
@@ -99,7 +99,7 @@ export class BackupScheduler {
           continue;
         }
         if (watched.dueMs === 'unread') await this.#read(target, watched);
-        if (attemptMs(watched) <= this.#means.clock.wallMs()) await this.#take(target, watched);
+        if (attemptMs(watched) <= this.#deps.clock.wallMs()) await this.#take(target, watched);
       } catch (fault) {
         this.#failed(target, watched, String(fault));
       }
@@ -108,7 +108,7 @@ export class BackupScheduler {
 
   /** The first backup is due at once. */
   async #read(target: string, watched: Watched): Promise<void> {
-    const { keeper, clock } = this.#means;
+    const { keeper, clock } = this.#deps;
     const nowMs = clock.wallMs();
     // Set first, so that a directory which never answers makes the backup overdue.
     watched.dueMs = nowMs;
@@ -118,7 +118,7 @@ export class BackupScheduler {
   }
 
   async #take(target: string, watched: Watched): Promise<void> {
-    const { keeper, clock } = this.#means;
+    const { keeper, clock } = this.#deps;
     const { signal } = this.#stop;
     if (signal.aborted) return;
     const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
@@ -132,15 +132,15 @@ export class BackupScheduler {
   }
 
   #failed(target: string, watched: Watched, because: string): void {
-    const nowMs = this.#means.clock.wallMs();
+    const nowMs = this.#deps.clock.wallMs();
     watched.failure = { because, retryMs: Math.min(nowMs + RETRY_MS, after(watched, nowMs)) };
-    this.#means.log(`the scheduled backup of ${target} failed: ${because}`);
+    this.#deps.log(`the scheduled backup of ${target} failed: ${because}`);
   }
 
   /** Reports what is amiss, and sets the timer. */
   #rest(): void {
     if (this.#stop.signal.aborted) return;
-    const { clock, timers, report } = this.#means;
+    const { clock, timers, report } = this.#deps;
     const nowMs = clock.wallMs();
     let wakeMs = nowMs + LOOK_AGAIN_MS;
     for (const target of this.#faulty) if (!this.#watched.has(target)) report(target, new Map([faultOf(target)]));

@@ -7,7 +7,7 @@ import { type OrderSchedule, scheduleOf } from './schedule.ts';
 const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
-export interface KeeperMeans {
+export interface KeeperDeps {
   readonly acme: AcmeDriver;
   /** As fleet.toml was read last. */
   readonly authority: () => AcmeAuthority | null;
@@ -35,7 +35,7 @@ export interface KeptName extends OrderSchedule {
 
 /** Keeps a certificate for each name that an admitted route asks for, with one order at a time. */
 export class CertificateKeeper {
-  readonly #means: KeeperMeans;
+  readonly #deps: KeeperDeps;
   readonly #routes = new Map<string, RouteContract>();
   /** Targets whose route is to be read again; `true`: an operator has just deployed it. */
   readonly #changed = new Map<string, boolean>();
@@ -49,8 +49,8 @@ export class CertificateKeeper {
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
 
-  constructor(means: KeeperMeans) {
-    this.#means = means;
+  constructor(deps: KeeperDeps) {
+    this.#deps = deps;
   }
 
   /** Takes up what is admitted for these targets. After an operator's deployment, no back-off delays a failing name. */
@@ -68,14 +68,14 @@ export class CertificateKeeper {
     this.#stopped = true;
     this.#cancelTimer?.();
     await this.#turn;
-    this.#means.acme.close();
+    this.#deps.acme.close();
     await this.#order?.ended;
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch((fault: unknown) => {
-      this.#means.log(`the certificates could not be looked at: ${String(fault)}`);
+      this.#deps.log(`the certificates could not be looked at: ${String(fault)}`);
       this.#lookIn(AFTER_FAULT_MS);
     });
     return done;
@@ -87,11 +87,11 @@ export class CertificateKeeper {
 
   #lookIn(delayMs: number): void {
     this.#cancelTimer?.();
-    if (!this.#stopped) this.#cancelTimer = this.#means.timers.after(Math.max(1, delayMs), () => this.#lookSoon());
+    if (!this.#stopped) this.#cancelTimer = this.#deps.timers.after(Math.max(1, delayMs), () => this.#lookSoon());
   }
 
   async #look(renew: string | undefined): Promise<readonly KeptName[]> {
-    const { clock, report, reload } = this.#means;
+    const { clock, report, reload } = this.#deps;
     await this.#readRoutes();
     const names = new Set([...this.#routes.values()].flatMap((route) => route.names));
     if (renew !== undefined && this.#order?.name !== renew) this.#asked.add(renew);
@@ -116,12 +116,12 @@ export class CertificateKeeper {
   async #readRoutes(): Promise<void> {
     for (const [target, isDeployed] of this.#changed) {
       this.#changed.delete(target);
-      const route = await this.#means.routeOf(target).catch((fault: unknown) => {
+      const route = await this.#deps.routeOf(target).catch((fault: unknown) => {
         this.#changed.set(target, isDeployed);
         throw fault;
       });
       if (route?.tls?.acme !== true) {
-        if (this.#routes.delete(target)) this.#means.report(target, null);
+        if (this.#routes.delete(target)) this.#deps.report(target, null);
         continue;
       }
       this.#routes.set(target, route);
@@ -132,7 +132,7 @@ export class CertificateKeeper {
   }
 
   async #read(name: string): Promise<KeptName> {
-    const { acme, authority, clock } = this.#means;
+    const { acme, authority, clock } = this.#deps;
     const { certificate, failure, openOrder } = await acme
       .read(name)
       .catch((fault: unknown) => this.#unreadable(fault));
@@ -157,15 +157,15 @@ export class CertificateKeeper {
 
   /** It may be a good certificate, so nothing is ordered (I10). The other names go on. */
   #unreadable(fault: unknown): NameRecord {
-    const atMs = this.#means.clock.wallMs();
-    const directory = this.#means.authority()?.directory ?? '';
+    const atMs = this.#deps.clock.wallMs();
+    const directory = this.#deps.authority()?.directory ?? '';
     const reason = `Its files cannot be read: ${fault instanceof Error ? fault.message : String(fault)}.`;
     const failure = { code: 'certificate-not-stored', reason, directory, atMs, count: 1 } as const;
     return { certificate: null, openOrder: null, failure: { ...failure, notBeforeMs: atMs + AFTER_FAULT_MS } };
   }
 
   #begin(kept: KeptName): void {
-    const { acme, authority } = this.#means;
+    const { acme, authority } = this.#deps;
     const { name, challenges } = kept;
     const asked = authority();
     this.#asked.delete(name);
@@ -185,11 +185,11 @@ export class CertificateKeeper {
   #issued(name: string): void {
     this.#unwritten.delete(name);
     this.#mustReload = true;
-    this.#means.log(`a certificate for ${name} was issued`);
+    this.#deps.log(`a certificate for ${name} was issued`);
   }
 
   async #failed({ name, route, failure: before }: KeptName, fault: OrderFault, directory: string): Promise<void> {
-    const { acme, clock, whereIs, log } = this.#means;
+    const { acme, clock, whereIs, log } = this.#deps;
     const { code, notBeforeMs } = fault;
     const reason = code === 'certificate-name-unproven' ? `${fault.reason} ${whereIs(route)}` : fault.reason;
     const failure = { code, reason, notBeforeMs, directory, atMs: clock.wallMs(), count: (before?.count ?? 0) + 1 };

@@ -11,8 +11,8 @@ test('a renewal that is asked for stands in the history of each target of the na
   t.mock.method(CertificateKeeper.prototype, 'look', () => Promise.resolve([kept]));
   const entries: HistoryDraft[] = [];
   const commit = ({ history }: { history: HistoryDraft[] }) => (entries.push(...history), { kind: 'committed' });
-  const ground = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime(), store: { commit } };
-  const certificates = composeCertificates(ground as never, {} as never, {} as never);
+  const context = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime(), store: { commit } };
+  const certificates = composeCertificates(context as never, {} as never, {} as never);
   const by = { actor: 'login:ada/page:bo', tenant: 'local' };
   assert.ok((await certificates.renew(name, by)).ok);
   assert.ok(!(await certificates.renew('other.example', by)).ok);

@@ -4,7 +4,7 @@ import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type RouteContract, refusedFaults } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
@@ -26,7 +26,7 @@ export interface CertificateService extends CertificateParts {
 
 /** The certificates that a fleet obtains by ACME. */
 export function composeCertificates(
-  { fleet, machine, store, log }: Ground,
+  { fleet, machine, store, log }: DaemonContext,
   { acme, router, sites }: Drivers,
   engine: EngineApi,
 ): CertificateService {

@@ -3,7 +3,7 @@ import { type Clock, type JsonObject, type RecordStore, type RequiredRecord, Sto
 import { EXEC_KIND, keyOfExec, type OpenExec, openExecSchema } from './record.ts';
 
 /** Enters each command in the history twice: before it starts, and once after its end, whoever sees that (I6). */
-export class ExecBook {
+export class ExecRegistry {
   readonly #store: Pick<RecordStore, 'commit' | 'get' | 'list'>;
   readonly #clock: Clock;
 

@@ -7,8 +7,8 @@ import type { ExecEnd, RunningExec } from '@idunn/drivers';
 import { type Batch, ok, openRecordStore, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Dossier } from '../verify/dossier.ts';
 import { EXEC_KINDS, keyOfExec } from './record.ts';
-import { ExecBook } from './registry.ts';
-import { createExecService, EXEC_LIMIT, type ExecMeans } from './service.ts';
+import { ExecRegistry } from './registry.ts';
+import { createExecService, EXEC_LIMIT, type ExecDeps } from './service.ts';
 
 const REQUEST = { target: 'notes', command: ['true'], withLease: false, terminal: null };
 const ADA = { actor: 'login:ada', tenant: 'local' };
@@ -23,7 +23,7 @@ async function world(t: TestContext) {
   const running = new Map<string, (end: ExecEnd) => void>();
   const ran: string[] = [];
   /** It dies before (0, 2) or after (1, 3) its first or second write. */
-  const daemon = (diesAt = Number.POSITIVE_INFINITY, more: Pick<ExecMeans, 'permit'> = {}) => {
+  const daemon = (diesAt = Number.POSITIVE_INFINITY, more: Pick<ExecDeps, 'permit'> = {}) => {
     let point = 0;
     const pass = (): void => assert.ok(point++ < diesAt, 'dead');
     const commit = async (batch: Batch) => {
@@ -33,7 +33,7 @@ async function world(t: TestContext) {
       return result;
     };
     return createExecService({
-      book: new ExecBook({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
+      book: new ExecRegistry({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
       ...more,
       ids: randomIds,
       engine: { target: async () => null },

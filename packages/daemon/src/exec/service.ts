@@ -4,7 +4,7 @@ import type { ExecCause, ProcessDriver, RunningExec } from '@idunn/drivers';
 import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { OBSERVER_TARGET } from '../context.ts';
 import type { Dossier } from '../verify/dossier.ts';
-import type { ExecBook } from './registry.ts';
+import type { ExecRegistry } from './registry.ts';
 
 /** Commands at once. Each has a keeper, which is a Node process. */
 export const EXEC_LIMIT = 16;
@@ -22,8 +22,8 @@ export interface ExecService {
   recover(): Promise<void>;
 }
 
-export interface ExecMeans {
-  readonly book: ExecBook;
+export interface ExecDeps {
+  readonly book: ExecRegistry;
   readonly ids: Ids;
   readonly workload: Pick<ProcessDriver, 'startExec' | 'clearExec' | 'redact'>;
   readonly engine: Pick<EngineApi, 'target'>;
@@ -35,8 +35,8 @@ export interface ExecMeans {
 }
 
 /** `idunn exec`: runs commands beside what is admitted, and records each. */
-export function createExecService(means: ExecMeans): ExecService {
-  const { book, ids, workload, engine, admitted, permit, onFault } = means;
+export function createExecService(deps: ExecDeps): ExecService {
+  const { book, ids, workload, engine, admitted, permit, onFault } = deps;
   let running = 0;
 
   async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
@@ -49,7 +49,7 @@ export function createExecService(means: ExecMeans): ExecService {
     if (dossier === null || dossier.body === null) {
       return refused(refusal('exec-not-serving', `Nothing of ${target} is admitted.`));
     }
-    const barred = (await means.whyNot?.(dossier.plan)) ?? null;
+    const barred = (await deps.whyNot?.(dossier.plan)) ?? null;
     if (barred !== null) return refused(barred);
     const away = withLease && dossier.plan.region !== undefined ? (await engine.target(target))?.away : undefined;
     if (away !== undefined) return refused(away);

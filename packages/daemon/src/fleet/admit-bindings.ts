@@ -1,5 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';
 
@@ -8,7 +8,7 @@ import type { FleetReading } from './fleet-source.ts';
  * signer. A `target` is about to be planned; `about` is only asked for.
  */
 export async function admitBindings(
-  { fleet, keyring, store, machine }: Ground,
+  { fleet, keyring, store, machine }: DaemonContext,
   target?: string,
   about?: string,
 ): Promise<Outcome<FleetReading>> {

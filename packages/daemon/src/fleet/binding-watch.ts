@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type EngineApi, type EngineEvent, targetOf, watchDirectories } from '@idunn/authority';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { listRecords, readRecord } from '../records.ts';
 
 /** Files that change together are looked at together. */
@@ -11,7 +11,7 @@ const SWEEP_MS = 60_000;
 
 /** Opens an incident for each recorded target whose binding file is gone. Its processes are not touched. */
 export class BindingWatch {
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #engine: Pick<EngineApi, 'reportBinding'>;
   readonly #directory: string;
   readonly #watching: ReturnType<typeof watchDirectories>;
@@ -22,11 +22,11 @@ export class BindingWatch {
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
 
-  constructor(ground: Ground, engine: Pick<EngineApi, 'reportBinding'>) {
-    this.#ground = ground;
+  constructor(context: DaemonContext, engine: Pick<EngineApi, 'reportBinding'>) {
+    this.#context = context;
     this.#engine = engine;
-    this.#directory = join(ground.fleet.directory, 'bindings');
-    const directories = [ground.fleet.directory, this.#directory];
+    this.#directory = join(context.fleet.directory, 'bindings');
+    const directories = [context.fleet.directory, this.#directory];
     this.#watching = watchDirectories(
       () => directories,
       () => this.#lookIn(SETTLE_MS),
@@ -57,16 +57,16 @@ export class BindingWatch {
   #lookIn(delayMs: number): void {
     this.#cancelTimer?.();
     if (this.#stopped) return;
-    this.#cancelTimer = this.#ground.machine.timers.after(delayMs, () => {
+    this.#cancelTimer = this.#context.machine.timers.after(delayMs, () => {
       this.#lookIn(SWEEP_MS);
       this.#looking = this.#looking
         .then(() => this.#look())
-        .catch((fault: unknown) => this.#ground.log.warn({ part: 'bindings' }, String(fault)));
+        .catch((fault: unknown) => this.#context.log.warn({ part: 'bindings' }, String(fault)));
     });
   }
 
   async #look(): Promise<void> {
-    const { store, fleet } = this.#ground;
+    const { store, fleet } = this.#context;
     await this.#watching.refresh();
     this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => targetOf(target)));
     // Reading every binding is costly, so it is done only for a target that has no file of its name.

@@ -1,11 +1,11 @@
 import type { DeepReadonly, PlannedPolicy } from '@idunn/client';
 import { type AnyPlan, readPolicy, shareOf } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
 /** For the preview of a plan, whose planning has just refused a faulty policy. */
 export async function plannedPolicy(
-  { fleet, store }: Ground,
+  { fleet, store }: DaemonContext,
   plan: AnyPlan,
 ): Promise<DeepReadonly<PlannedPolicy> | null> {
   const bound = fleet.last.fleet.bindings.get(plan.target);

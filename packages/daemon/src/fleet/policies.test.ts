@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { openFleet } from './fleet-source.ts';
 import { Policies } from './policies.ts';
 
@@ -38,7 +38,7 @@ async function stage(t: TestContext) {
     fleet: opened.value,
     machine: { timers: { after } },
     log: console,
-  } as unknown as Ground);
+  } as unknown as DaemonContext);
   t.after(async () => {
     await policies.stop();
     await rm(directory, { recursive: true });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type PolicyPort, watchDirectories } from '@idunn/authority';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { type NamedPolicy, readPolicy } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 
 /** Files that change together are looked at together. */
 const SETTLE_MS = 200;
@@ -13,7 +13,7 @@ const SWEEP_MS = 60_000;
 
 /** The engine's view of `policies/`. A read always looks at the file; the watch only says when to ask again. */
 export class Policies implements PolicyPort {
-  readonly #ground: Pick<Ground, 'fleet' | 'machine' | 'log'>;
+  readonly #context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>;
   readonly #watching: ReturnType<typeof watchDirectories>;
   readonly #listeners = new Set<(targets: readonly string[]) => void>();
   /** For each target that names a policy, what the last look found. */
@@ -22,9 +22,9 @@ export class Policies implements PolicyPort {
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
 
-  constructor(ground: Pick<Ground, 'fleet' | 'machine' | 'log'>) {
-    this.#ground = ground;
-    const directories = ['.', 'policies', 'bindings'].map((name) => join(ground.fleet.directory, name));
+  constructor(context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>) {
+    this.#context = context;
+    const directories = ['.', 'policies', 'bindings'].map((name) => join(context.fleet.directory, name));
     this.#watching = watchDirectories(
       () => directories,
       () => this.#lookIn(SETTLE_MS),
@@ -32,7 +32,7 @@ export class Policies implements PolicyPort {
   }
 
   async read(target: string): Promise<Evidence<NamedPolicy>> {
-    const { directory, last } = this.#ground.fleet;
+    const { directory, last } = this.#context.fleet;
     const bound = last.fleet.bindings.get(target);
     if (bound === undefined) return last.faults.length === 0 ? absent : this.#ofFaultyBinding(target);
     const read = await readPolicy(directory, bound);
@@ -58,8 +58,8 @@ export class Policies implements PolicyPort {
 
   /** A typing error elsewhere in a binding must not take its policy away (I10). */
   async #ofFaultyBinding(target: string): Promise<Evidence<NamedPolicy>> {
-    const file = join(this.#ground.fleet.directory, 'bindings', `${target}.toml`);
-    const fault = this.#ground.fleet.last.faults.find((one) => one.file === file);
+    const file = join(this.#context.fleet.directory, 'bindings', `${target}.toml`);
+    const fault = this.#context.fleet.last.faults.find((one) => one.file === file);
     if (fault === undefined) return absent;
     const namesOne = /^\s*["']?policy\b/m.test(await readFile(file, 'utf8').catch(() => ''));
     return namesOne || this.#found.has(target) ? unknown(`${file}:${fault.line}: ${fault.message}.`) : absent;
@@ -68,16 +68,16 @@ export class Policies implements PolicyPort {
   #lookIn(delayMs: number): void {
     this.#cancelTimer?.();
     if (this.#stopped) return;
-    this.#cancelTimer = this.#ground.machine.timers.after(delayMs, () => {
+    this.#cancelTimer = this.#context.machine.timers.after(delayMs, () => {
       this.#lookIn(SWEEP_MS);
       this.#looking = this.#looking
         .then(() => this.#look())
-        .catch((fault: unknown) => this.#ground.log.warn({ part: 'policies' }, String(fault)));
+        .catch((fault: unknown) => this.#context.log.warn({ part: 'policies' }, String(fault)));
     });
   }
 
   async #look(): Promise<void> {
-    const { fleet } = this.#ground;
+    const { fleet } = this.#context;
     await this.#watching.refresh();
     // Reading every binding is costly, so a fleet without policies is spared it.
     if (this.#found.size === 0 && !existsSync(join(fleet.directory, 'policies'))) return;

@@ -2,7 +2,7 @@ import type { GraphPort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
 import { atOnce, type Declaration, type Fleet, type ReleasePort } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { admittedNodes, isDown } from './admitted.ts';
 
 /** Sources that are fetched at once. */
@@ -54,7 +54,7 @@ export async function resolveWith(
 }
 
 /** The resolver over the fleet's sources and records. */
-export function createGraph({ fleet, store }: Pick<Ground, 'fleet' | 'store'>, release: ReleasePort): GraphPort {
+export function createGraph({ fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>, release: ReleasePort): GraphPort {
   return {
     mayLackProviders: async (target) => (fleet.last.fleet.bindings.get(target)?.binding.uses?.length ?? 0) > 0,
     async orderUp(asked, signal) {

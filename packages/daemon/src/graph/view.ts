@@ -3,7 +3,7 @@ import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client'
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { bindProvider } from '@idunn/readiness';
 import type { PlannedDependency, ReleasePort } from '@idunn/release';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { readRecord } from '../records.ts';
 import { admittedNodes, admittedNodesOf, isDown, nodeAt, type PlannedNode } from './admitted.ts';
 import { declarations, resolveWith } from './graph.ts';
@@ -34,7 +34,7 @@ const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
   conflicts: [],
 };
 
-export function graphViews({ fleet, store }: Ground, release: ReleasePort, engine: EngineApi): GraphViews {
+export function graphViews({ fleet, store }: DaemonContext, release: ReleasePort, engine: EngineApi): GraphViews {
   async function statusOf(need: PlannedDependency): Promise<DependencyStatus> {
     const { kind, capability, schema, provider, address = null } = need;
     const because = await (engine.whyNotReady?.(need) ?? 'it cannot be looked at');

@@ -1,11 +1,11 @@
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { RecordReader } from '../records.ts';
 import { readRecord } from '../records.ts';
 import { furtherRecords } from '../replicas.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
 /** Deletes the signers that nothing names any more. A target at which something is at work is left for later. */
-export async function retireSigners({ keyring, store, fleet }: Ground): Promise<void> {
+export async function retireSigners({ keyring, store, fleet }: DaemonContext): Promise<void> {
   for (const target of fleet.last.targets) {
     if (keyring.anchors(target).length < 2) continue;
     const record = await readRecord(store, 'target', target);

@@ -2,7 +2,7 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import type { KeyAnswer } from '@idunn/client';
 import { keyAnswer } from '@idunn/drivers';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
 import { whyBoundElsewhere } from '../machines/refusals.ts';
 import { signerInUse } from './retirement.ts';
@@ -12,8 +12,12 @@ import { signerInUse } from './retirement.ts';
  * old one signs on, so whatever dies in between, what runs is proven and restarted as before (I9). One that waits for
  * its deployment is answered again.
  */
-export async function rotateSigner(ground: Ground, target: string, requester: Requester): Promise<Outcome<KeyAnswer>> {
-  const { keyring, store, machine } = ground;
+export async function rotateSigner(
+  context: DaemonContext,
+  target: string,
+  requester: Requester,
+): Promise<Outcome<KeyAnswer>> {
+  const { keyring, store, machine } = context;
   if (target === OBSERVER_TARGET) {
     return refused(
       refusal(
@@ -22,9 +26,9 @@ export async function rotateSigner(ground: Ground, target: string, requester: Re
       ),
     );
   }
-  const reading = await admitBindings(ground, target);
+  const reading = await admitBindings(context, target);
   if (!reading.ok) return reading;
-  const elsewhere = whyBoundElsewhere(ground, target, 'idunn key rotate works');
+  const elsewhere = whyBoundElsewhere(context, target, 'idunn key rotate works');
   if (elsewhere !== null) return refused(elsewhere);
   if (reading.value.fleet.bindings.get(target)?.binding.signer !== undefined) {
     const remedy = 'Leave signer.public_key out of the binding, and run idunn key rotate again.';

@@ -3,7 +3,7 @@ import type { TargetStatus } from '@idunn/client';
 import { within } from '@idunn/kernel';
 import { type Plan, startKindOf } from '@idunn/release';
 import { shownOf } from '../attendant/attended-view.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Agents } from './agents.ts';
 
 /** A status shows no readings rather than wait for a link that was just cut. */
@@ -11,7 +11,7 @@ const PATIENCE_MS = 500;
 
 /** The last readings of the attended programs on other machines, by target. */
 export async function attendedElsewhere(
-  { machines, machine }: Ground,
+  { machines, machine }: DaemonContext,
   agents: Agents,
   engine: Pick<EngineApi, 'machineOf'>,
   only?: readonly string[],

@@ -2,12 +2,12 @@ import type { FleetPorts, MachinePorts } from '@idunn/authority';
 import { refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import type { ReleasePort } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 
 /** Which ports the engine gets for which machine. */
 export function machinePorts(
-  { machine, machines, fleet }: Ground,
+  { machine, machines, fleet }: DaemonContext,
   drivers: Drivers,
   local: MachinePorts,
 ): Pick<FleetPorts, 'on' | 'machineOf' | 'otherMachines'> {

@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
 import type { OtherMachine } from '@idunn/release';
-import { type Ground, presenceSocket } from '../context.ts';
+import { type DaemonContext, presenceSocket } from '../context.ts';
 import { HubListener } from './listener.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
@@ -13,28 +13,28 @@ const CLOCK_SET_MS = 1_000;
 export class RunningHub {
   readonly hub: MachineHub;
   readonly listener: HubListener;
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #onChange: () => void;
   readonly #ports = new Map<string, RemotePorts>();
   #offsetMs = 0;
 
-  constructor(ground: Ground, welcome: Welcome, onChange: () => void) {
-    const { machine, fleet, authority, machines: book } = ground;
-    this.#ground = ground;
+  constructor(context: DaemonContext, welcome: Welcome, onChange: () => void) {
+    const { machine, fleet, authority, machines: book } = context;
+    this.#context = context;
     this.#onChange = onChange;
     const own = { ...machine, fleet: fleet.last.fleet.id, machine: machine.name, key: authority.signingKey };
     this.hub = createHub({ ...own, book, welcome: () => welcome, log: this.#log });
-    this.listener = new HubListener(ground, this.hub.accept);
+    this.listener = new HubListener(context, this.hub.accept);
     for (const { name } of book.entries()) this.portsOf(name);
   }
 
-  readonly #log = (line: string): void => this.#ground.log.info({ part: 'hub' }, line);
+  readonly #log = (line: string): void => this.#context.log.info({ part: 'hub' }, line);
 
   /** The same object for each name, for ever. */
   portsOf(name: string): RemotePorts {
     const known = this.#ports.get(name);
     if (known !== undefined) return known;
-    const { machine, machines, fleet, directories } = this.#ground;
+    const { machine, machines, fleet, directories } = this.#context;
     const ports = remotePorts(this.hub.caller(name), {
       machine: name,
       clock: machine.clock,
@@ -61,7 +61,7 @@ export class RunningHub {
 
   /** The offset is kept until the wall clock is set, so that one moment reads the same each time. */
   wallMsOf(monotonicMs: number): number {
-    const { clock } = this.#ground.machine;
+    const { clock } = this.#context.machine;
     const offsetMs = clock.wallMs() - clock.monotonicMs();
     if (Math.abs(offsetMs - this.#offsetMs) > CLOCK_SET_MS) this.#offsetMs = offsetMs;
     return Math.round(monotonicMs + this.#offsetMs);
@@ -71,13 +71,13 @@ export class RunningHub {
     const isAttached = this.hub.caller(name).standing().kind === 'attached';
     const heardAtMs = isAttached ? null : (this.heardAtMs(name) ?? undefined);
     if (heardAtMs === undefined) return;
-    await this.#ground.machines.change(name, (was) =>
+    await this.#context.machines.change(name, (was) =>
       was && was.heardAtMs !== heardAtMs ? { ...was, heardAtMs } : null,
     );
   }
 
   forPlanning(name: string): Outcome<OtherMachine> {
-    const { machines } = this.#ground;
+    const { machines } = this.#context;
     const { host, release, workload } = this.portsOf(name);
     if (machines.entry(name)?.removed !== null) {
       const remedy = `Name another machine in the binding, or run idunn machine add ${name}.`;

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, type Refusal, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { type AgentListener, listenForAgents, type MachineWire } from '@idunn/machine';
 import { addressOf, type MachinesSettings } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 
 const RETRY_MS = 1_000;
 const PEM_LIMIT_BYTES = 256 * 1024;
@@ -14,15 +14,15 @@ export const urlOf = ({ url, listen, cert_file }: MachinesSettings): string =>
 export class HubListener {
   /** Why it does not listen. */
   problem: Refusal | null = null;
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #accept: (wire: MachineWire) => void;
   #open: { readonly settings: MachinesSettings; readonly listener: AgentListener } | null = null;
   #working: Promise<void> = Promise.resolve();
   #withdraw = (): void => undefined;
   #isClosed = false;
 
-  constructor(ground: Ground, accept: (wire: MachineWire) => void) {
-    this.#ground = ground;
+  constructor(context: DaemonContext, accept: (wire: MachineWire) => void) {
+    this.#context = context;
     this.#accept = accept;
   }
 
@@ -38,7 +38,7 @@ export class HubListener {
   }
 
   async #follow(): Promise<void> {
-    const { fleet, machine, log } = this.#ground;
+    const { fleet, machine, log } = this.#context;
     const settings = this.#isClosed ? undefined : fleet.last.fleet.machines;
     this.#withdraw();
     if (isDeepStrictEqual(settings, this.#open?.settings)) return;

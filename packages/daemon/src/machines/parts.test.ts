@@ -9,7 +9,7 @@ import { must } from '@idunn/authority/testing';
 import { freshSeed, type Outcome, randomIds, signingKeyFromSeed, systemClock, systemTimers } from '@idunn/kernel';
 import { dialHub, joinHub } from '@idunn/machine';
 import { pino } from 'pino';
-import { openGround } from '../context.ts';
+import { openDaemonContext } from '../context.ts';
 import { Agents } from './agents.ts';
 import { machineParts } from './parts.ts';
 import { MachineRecords } from './records.ts';
@@ -35,20 +35,20 @@ async function bench(t: TestContext) {
     user: { name, uid },
     ...edges,
   };
-  const ground = must(await openGround(top, host, () => pino({ enabled: false })));
-  const agents = must(await Agents.open(ground));
+  const context = must(await openDaemonContext(top, host, () => pino({ enabled: false })));
+  const agents = must(await Agents.open(context));
   const squatter = createServer().listen(0, '127.0.0.1');
   await once(squatter, 'listening');
   const table = `[machines]\nlisten = "127.0.0.1:${(squatter.address() as AddressInfo).port}"\n`;
   t.after(async () => {
     await agents.close();
-    await ground.store.close();
+    await context.store.close();
     await rm(top, { recursive: true });
   });
   return {
-    ground,
+    context,
     agents,
-    parts: machineParts(ground, agents, { machineOf: () => 'raven' }),
+    parts: machineParts(context, agents, { machineOf: () => 'raven' }),
     configure: () => appendFile(join(top, 'fleet.toml'), table),
     free: () => once(squatter.close(), 'close'),
     joinWith: async ({ url, code }: { url: string; code: string }, seed = freshSeed(), bootId = 'b') => {
@@ -60,7 +60,7 @@ async function bench(t: TestContext) {
 }
 
 test('a machine is added, joins, is removed and added again, and the daemon never restarts', async (t) => {
-  const { ground, agents, parts, configure, free, joinWith } = await bench(t);
+  const { context, agents, parts, configure, free, joinWith } = await bench(t);
   const state = async () => (await parts.list()).machines.map((one) => one.state).join();
   assert.equal(codeOf(await parts.add('raven', BY)), 'machines-not-configured');
   assert.equal(agents.running, null);
@@ -84,14 +84,14 @@ test('a machine is added, joins, is removed and added again, and the daemon neve
   assert.deepEqual([await said(false), await said(true), await said(false)], [false, true, true]);
   assert.equal(codeOf(agents.forPlanning('raven') ?? assert.fail()), 'machine-removed');
   const again = must(await parts.add('raven', BY));
-  assert.equal(ground.machines.entry('raven')?.publicKey, null);
+  assert.equal(context.machines.entry('raven')?.publicKey, null);
   assert.equal(await joinWith(again), 'ok');
-  const history = await ground.store.history({ subject: 'raven' });
+  const history = await context.store.history({ subject: 'raven' });
   assert.equal(history.map(({ kind }) => kind.slice(8)).join(), 'added,added,joined,removed,removed,added,joined');
 });
 
 test('after a plain removal only the same agent gets the name of a machine that has a target', async (t) => {
-  const { ground, parts, configure, free, joinWith } = await bench(t);
+  const { context, parts, configure, free, joinWith } = await bench(t);
   await Promise.all([configure(), free()]);
   const own = freshSeed();
   const remove = async (destroyed = false) => must(await parts.remove('raven', { destroyed }, BY));
@@ -99,7 +99,7 @@ test('after a plain removal only the same agent gets the name of a machine that 
   assert.equal(await joinWith(await add()), 'ok');
   await remove();
   assert.equal(await joinWith(await add(), own), 'ok');
-  await ground.machines.noteSigner('raven', 'app', { keyId: 'a', publicKey: '' });
+  await context.machines.noteSigner('raven', 'app', { keyId: 'a', publicKey: '' });
 
   await remove();
   const ended = await add();
@@ -115,13 +115,13 @@ test('after a plain removal only the same agent gets the name of a machine that 
 });
 
 test('the next daemon knows the last two signers of a target without asking its machine', async (t) => {
-  const { ground, parts, configure, free } = await bench(t);
+  const { context, parts, configure, free } = await bench(t);
   await Promise.all([configure(), free()]);
   must(await parts.add('raven', BY));
   for (const [target, keyId] of ['app a', 'other x', 'app b', 'app b', 'app c'].map((text) => text.split(' '))) {
-    await ground.machines.noteSigner('raven', target ?? '', { keyId: keyId ?? '', publicKey: '' });
+    await context.machines.noteSigner('raven', target ?? '', { keyId: keyId ?? '', publicKey: '' });
   }
-  const next = await MachineRecords.open(ground.store, () => 0);
+  const next = await MachineRecords.open(context.store, () => 0);
   const kept = (target: string): string =>
     next
       .signersOf(target)

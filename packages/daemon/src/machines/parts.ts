@@ -3,7 +3,7 @@ import type { MachineAnswer, RefusalAnswer, TargetMachine } from '@idunn/client'
 import { type Code, ok, refusal, refused } from '@idunn/kernel';
 import { machineName } from '@idunn/release';
 import type { MachineParts } from '../api/machine-routes.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { listRecords } from '../records.ts';
 import type { Agents } from './agents.ts';
 import type { MachineRecord } from './record.ts';
@@ -17,9 +17,13 @@ const not = (code: Code, reason: string, remedy?: string) =>
   refused(refusal(code, reason, remedy === undefined ? {} : { remedy }));
 
 /** `idunn machine`, and what a status shows of machines. Nothing here waits for one. */
-export function machineParts(ground: Ground, agents: Agents, engine: Pick<EngineApi, 'machineOf'>): MachineParts {
-  const { fleet, machines, store } = ground;
-  const { clock, ids } = ground.machine;
+export function machineParts(
+  context: DaemonContext,
+  agents: Agents,
+  engine: Pick<EngineApi, 'machineOf'>,
+): MachineParts {
+  const { fleet, machines, store } = context;
+  const { clock, ids } = context.machine;
   const asked = (by: Requester, verb: string, body: { name: string; destroyed?: boolean }) => [
     askedEntry(by, { kind: `machine.${verb}`, subject: body.name, atMs: clock.wallMs(), body }),
   ];
@@ -37,7 +41,7 @@ export function machineParts(ground: Ground, agents: Agents, engine: Pick<Engine
     async add(name, by) {
       const named = machineName.safeParse(name);
       if (!named.success) return not('machine-name-invalid', `The name of ${named.error.issues[0]?.message}.`);
-      if (name === ground.machine.name) return not('machine-name-invalid', `"${name}" is the daemon’s own machine.`);
+      if (name === context.machine.name) return not('machine-name-invalid', `"${name}" is the daemon’s own machine.`);
       const { fleet: now, faults } = await fleet.read();
       const fault = faults.find(({ file }) => file.endsWith('/fleet.toml'));
       if (fault !== undefined) return not(fault.code, `${fault.file}:${fault.line}:${fault.column}: ${fault.message}.`);

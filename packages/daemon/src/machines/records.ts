@@ -1,6 +1,6 @@
 import { recordsOf } from '@idunn/authority';
 import { type HistoryDraft, type RecordStore, type RecordValue, StoreFault } from '@idunn/kernel';
-import type { Greeting, MachineBook } from '@idunn/machine';
+import type { Greeting, MachineRegistry } from '@idunn/machine';
 import { MACHINE_KIND, type MachineRecord } from './record.ts';
 
 /** Of one target on one machine. An agent that lost a signer makes another, while a program still has the first. */
@@ -9,7 +9,7 @@ const SIGNERS_KEPT = 2;
 type Signer = MachineRecord['signers'][number];
 
 /** The machine records, with a copy in memory. Only the daemon that holds the store's lock writes them. */
-export class MachineRecords implements MachineBook {
+export class MachineRecords implements MachineRegistry {
   readonly #store: RecordStore;
   readonly #wallMs: () => number;
   readonly #byName = new Map<string, MachineRecord>();
@@ -56,7 +56,7 @@ export class MachineRecords implements MachineBook {
     return changed;
   }
 
-  enrol(name: string, { secret, publicKey, greeting }: Parameters<MachineBook['enrol']>[1]): Promise<boolean> {
+  enrol(name: string, { secret, publicKey, greeting }: Parameters<MachineRegistry['enrol']>[1]): Promise<boolean> {
     const body = { name, publicKey, system: greeting.system };
     const entry = {
       kind: 'machine.joined',

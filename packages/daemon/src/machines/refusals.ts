@@ -1,6 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 
 export function notAttached(machine: string): Refusal {
   const remedy = `Look at ${machine}’s network and agent. If idunn machine list shows it as removed, add it again.`;
@@ -26,7 +26,7 @@ export const notOnMachine = (target: string, machine: string, what: string): Ref
 
 /** For what works on this machine's disk only. A path of the same name here is not the target's. */
 export function whyOnlyHere(
-  { machines }: Pick<Ground, 'machines'>,
+  { machines }: Pick<DaemonContext, 'machines'>,
   { target, machine }: { readonly target: string; readonly machine: string },
   what: string,
 ): Refusal | null {
@@ -34,7 +34,7 @@ export function whyOnlyHere(
 }
 
 /** The same by the binding as it was last read. */
-export function whyBoundElsewhere(ground: Pick<Ground, 'machines' | 'fleet'>, target: string, what: string) {
-  const machine = ground.fleet.last.fleet.bindings.get(target)?.binding.node;
-  return machine === undefined ? null : whyOnlyHere(ground, { target, machine }, what);
+export function whyBoundElsewhere(context: Pick<DaemonContext, 'machines' | 'fleet'>, target: string, what: string) {
+  const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node;
+  return machine === undefined ? null : whyOnlyHere(context, { target, machine }, what);
 }

@@ -11,7 +11,7 @@ import type { Fleet, StateStore } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from './content.ts';
-import { copyStores, namesIn, type Site, scratchIn } from './context.ts';
+import { copyStores, type MaintenanceContext, namesIn, scratchIn } from './context.ts';
 import { answerOf, archiverSite, unpackFleet } from './unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */
@@ -19,11 +19,11 @@ const ATTEMPTS = 3;
 
 /** Copies configuration, records and keys while the daemon may run. The file gets its name once it was read back. */
 export async function backUpFleet(
-  site: Site,
+  context: MaintenanceContext,
   { to, reason }: { readonly to: string | null; readonly reason: string | null },
   kind: 'manual' | 'scheduled' = 'manual',
 ): Promise<Outcome<FleetBackup>> {
-  const opened = await openFleet(site.directory, site.account);
+  const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { fleet } = opened.value.last;
   const { state } = fleet.directories;
@@ -31,7 +31,7 @@ export async function backUpFleet(
     const remedy = 'A fleet has records and keys once its daemon has run: idunn daemon --detach.';
     return refused(refusal('nothing-to-back-up', `There is no ${RECORDS} in ${state}.`, { remedy }));
   }
-  const about = { fleet: fleet.id, kind, takenAt: new Date(site.clock.wallMs()).toISOString() } as const;
+  const about = { fleet: fleet.id, kind, takenAt: new Date(context.clock.wallMs()).toISOString() } as const;
   if (to === null) await mkdir(join(state, 'backups'), { recursive: true, mode: 0o700 });
   const place = to ?? `${join(state, 'backups')}/`;
   const isDirectory = place.endsWith('/') || statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -41,14 +41,14 @@ export async function backUpFleet(
 
   await using scratch = await scratchIn(state);
   const copy = join(scratch.path, 'copy');
-  const flaws = await copyAtOneInstant(site, fleet, copy);
+  const flaws = await copyAtOneInstant(context, fleet, copy);
   if (!flaws.ok) return flaws;
   const { stateId, schema: stateSchema, stores } = FLEET_STATE;
   const facts = {
     schema: 'idunn.backup-manifest/v1' as const,
     ...about,
     target: WHOLE_FLEET,
-    actor: kind === 'manual' ? `user:${site.user.name}` : 'idunn',
+    actor: kind === 'manual' ? `user:${context.user.name}` : 'idunn',
     reason,
     revision: ownInstallation().build,
     stateId,
@@ -60,9 +60,9 @@ export async function backUpFleet(
   await using beside = await scratchIn(dirname(file) === state ? scratch.path : dirname(file));
   const draft = join(beside.path, 'backup.tar.gz');
   await (await open(draft, 'wx', 0o600)).close();
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, archiverSite(site));
+  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, archiverSite(context));
   if (!packed.ok) return packed;
-  const unpacked = await unpackFleet(site, draft, join(scratch.path, 'check'));
+  const unpacked = await unpackFleet(context, draft, join(scratch.path, 'check'));
   if (!unpacked.ok) return unpacked;
   if (existsSync(file)) return unwritable(file, 'it exists, and a backup replaces nothing');
   await rename(draft, file);
@@ -76,7 +76,11 @@ const unwritable = (file: string, because: string): Outcome<never> =>
   );
 
 /** The records are of one instant. The files are of the same if none of them changed from before it until after. */
-async function copyAtOneInstant(site: Site, fleet: Fleet, copy: string): Promise<Outcome<readonly string[]>> {
+async function copyAtOneInstant(
+  context: MaintenanceContext,
+  fleet: Fleet,
+  copy: string,
+): Promise<Outcome<readonly string[]>> {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const parts = await partsOf(fleet);
     const before = stampOf(parts);
@@ -84,7 +88,7 @@ async function copyAtOneInstant(site: Site, fleet: Fleet, copy: string): Promise
     await mkdir(copy);
     const flaws: string[] = [];
     for (const part of parts) {
-      const copied = await copyPart(site, part, join(copy, part.name));
+      const copied = await copyPart(context, part, join(copy, part.name));
       if (!copied.ok) return copied;
       flaws.push(...part.passed, ...copied.value.map((flaw) => join(part.from, flaw)));
     }
@@ -138,7 +142,11 @@ function stampOf(parts: readonly Part[]): string {
 }
 
 /** A link at the top is followed: configuration often lies in a repository elsewhere. */
-async function copyPart(site: Site, { from, entries }: Part, to: string): Promise<Outcome<readonly string[]>> {
+async function copyPart(
+  context: MaintenanceContext,
+  { from, entries }: Part,
+  to: string,
+): Promise<Outcome<readonly string[]>> {
   await mkdir(to);
   const flaws: string[] = [];
   for (const entry of entries) {
@@ -150,7 +158,7 @@ async function copyPart(site: Site, { from, entries }: Part, to: string): Promis
       continue;
     }
     const store: StateStore = { id: 'store', kind: status.isFile() ? 'sqlite' : 'files', path: basename(path) };
-    const copied = await copyStores(site, { from: dirname(path), to: join(to, '.copy'), stores: [store] });
+    const copied = await copyStores(context, { from: dirname(path), to: join(to, '.copy'), stores: [store] });
     if (!copied.ok) return copied;
     await rename(join(to, '.copy', store.path), join(to, entry));
     await removeTree(join(to, '.copy'));

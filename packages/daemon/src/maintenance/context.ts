@@ -9,7 +9,7 @@ import type { StateStore } from '@idunn/release';
 import { ALL_KINDS, type DaemonHost } from '../context.ts';
 
 /** Where the work is done, and by whom. */
-export interface Site extends Pick<DaemonHost, 'account' | 'user' | 'clock' | 'timers'> {
+export interface MaintenanceContext extends Pick<DaemonHost, 'account' | 'user' | 'clock' | 'timers'> {
   /** The fleet's directory. */
   readonly directory: string;
   readonly signal?: AbortSignal;
@@ -34,11 +34,11 @@ export async function scratchIn(parent: string): Promise<AsyncDisposable & { rea
 
 /** The verified copy of databases and directories that may be written meanwhile. Answers its flaws. */
 export async function copyStores(
-  { timers, signal = new AbortController().signal }: Site,
+  { timers, signal = new AbortController().signal }: MaintenanceContext,
   orders: { readonly from: string; readonly to: string; readonly stores: readonly StateStore[] },
 ): Promise<Outcome<readonly string[]>> {
-  const site = { activation: 'maintenance', timers, signal };
-  const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, site);
+  const context = { activation: 'maintenance', timers, signal };
+  const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, context);
   if (copied.kind === 'copied') return ok((copied.losses ?? []).map(({ text }) => text));
   return 'because' in copied
     ? refused(refusal('files-unusable', `${orders.from} could not be copied: ${copied.because}.`))
@@ -47,7 +47,7 @@ export async function copyStores(
 
 /** Opens a private copy of a store as a daemon would, and reads every record and the history. Throws `StoreFault`. */
 export async function withCopy<T>(
-  { clock }: Site,
+  { clock }: MaintenanceContext,
   file: string,
   use: (store: SqliteRecordStore) => Promise<T>,
 ): Promise<T> {

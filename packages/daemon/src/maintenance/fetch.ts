@@ -8,19 +8,19 @@ import { ownFolders } from '../offsite/folders.ts';
 import { backupsFor } from '../offsite/layout.ts';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import { bucketSettings } from '../region/site.ts';
-import type { Site } from './context.ts';
+import type { MaintenanceContext } from './context.ts';
 
 /** Decrypts one backup of the fleet's bucket. The secret key stays in this program, and never reaches the daemon. */
 export async function fetchBackup(
-  site: Site,
+  context: MaintenanceContext,
   { name, keys, directory }: MaintenanceOrders['fetch']['ask'],
 ): Promise<Outcome<OffsiteFetched>> {
-  const opened = await openFleet(site.directory, site.account);
+  const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { fleet } = opened.value.last;
   if (fleet.offsite === undefined) return NOT_CONFIGURED;
   const folders = await ownFolders(fleet.directories.state, fleet.id);
-  return OffsiteBucket.use(bucketSettings({ machine: site }, fleet.offsite), async (bucket) => {
+  return OffsiteBucket.use(bucketSettings({ machine: context }, fleet.offsite), async (bucket) => {
     const stored = await bucket.list(folders.fleet);
     if (!stored.ok) return stored;
     const backup =

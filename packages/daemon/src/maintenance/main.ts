@@ -5,14 +5,14 @@ import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
 import { backUpFleet } from './backup.ts';
-import type { Site } from './context.ts';
+import type { MaintenanceContext } from './context.ts';
 import { checkFleet, recordedSince, regainRecords, returnRecords, saveRecords } from './records.ts';
 import { restoreFleet } from './restore.ts';
 import { verifyFleetBackup } from './unpack.ts';
 
 type Kind = keyof MaintenanceOrders;
 type Work<K extends Kind> = (
-  site: Site,
+  context: MaintenanceContext,
   ask: MaintenanceOrders[K]['ask'],
 ) => Promise<Outcome<MaintenanceOrders[K]['answer']>>;
 
@@ -26,10 +26,10 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   verify: verifyFleetBackup,
   restore: restoreFleet,
   // The S3 client is large, and only these need it.
-  fetch: async (site, ask) => (await import('./fetch.ts')).fetchBackup(site, ask),
-  recover: async (site, ask) => (await import('./recover.ts')).recoverFleet(site, ask),
-  fetchForRecovery: async (site, ask) => (await import('./recover.ts')).fetchForRecovery(site, ask),
-  endRecovery: async (site, ask) => (await import('./recover.ts')).endRecovery(site, ask),
+  fetch: async (context, ask) => (await import('./fetch.ts')).fetchBackup(context, ask),
+  recover: async (context, ask) => (await import('./recover.ts')).recoverFleet(context, ask),
+  fetchForRecovery: async (context, ask) => (await import('./recover.ts')).fetchForRecovery(context, ask),
+  endRecovery: async (context, ask) => (await import('./recover.ts')).endRecovery(context, ask),
 };
 
 interface Orders<K extends Kind> {

@@ -16,11 +16,11 @@ import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';
 import { listRecords } from '../records.ts';
-import { copyStores, type Site, scratchIn, withCopy } from './context.ts';
+import { copyStores, type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
-export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {
-  const opened = await openFleet(site.directory, site.account);
+export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {
+  const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { fleet, faults } = opened.value.last;
   const { state } = fleet.directories;
@@ -30,13 +30,13 @@ export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {
   if (storeFormat === null) return ok(check);
   await using scratch = await scratchIn(state);
   const to = join(scratch.path, 'copy');
-  const copied = await copyStores(site, {
+  const copied = await copyStores(context, {
     from: state,
     to,
     stores: [{ id: 'records', kind: 'sqlite', path: RECORDS }],
   });
   if (!copied.ok) return copied;
-  const read = await withCopy(site, join(to, RECORDS), targetsElsewhere).catch((error: unknown) => {
+  const read = await withCopy(context, join(to, RECORDS), targetsElsewhere).catch((error: unknown) => {
     // A full disk says nothing about the records.
     if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
     return { unreadable: error.message.replaceAll(to, state) };
@@ -53,7 +53,7 @@ async function targetsElsewhere(store: RecordStore): Promise<Pick<FleetCheck, 'e
 /** Works on the store, and on the copy of it that a build has left. */
 const onCopy =
   <T>(act: (file: string, copy: string) => T) =>
-  async ({ directory, account }: Site, { build }: { readonly build: string }): Promise<Outcome<T>> => {
+  async ({ directory, account }: MaintenanceContext, { build }: { readonly build: string }): Promise<Outcome<T>> => {
     const opened = await openFleet(directory, account);
     if (!opened.ok) return opened;
     const file = join(opened.value.last.fleet.directories.state, RECORDS);
@@ -67,11 +67,11 @@ export const saveRecords = onCopy((file, copy): null => {
 
 export const returnRecords = onCopy(returnToCopy);
 
-export const regainRecords = (site: Site, ask: { readonly build: string; readonly aside: string }) =>
+export const regainRecords = (context: MaintenanceContext, ask: { readonly build: string; readonly aside: string }) =>
   onCopy((file, copy): null => {
     undoReturn(file, copy, ask.aside);
     return null;
-  })(site, ask);
+  })(context, ask);
 
 /** Steps of a command that has an entry of its own, and the upgrade itself. */
 const NO_LOSS = /^(?:transaction|upgrade)\./;

@@ -16,13 +16,13 @@ import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import { listRecords } from '../records.ts';
 import { metadataOf } from '../region/site.ts';
 import { builtLast } from '../verify/dossier.ts';
-import type { Site } from './context.ts';
+import type { MaintenanceContext } from './context.ts';
 import { restoreFleet } from './restore.ts';
 
 /** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
-const workOf = ({ directory }: Site): string => join(directory, '.offsite-restore');
+const workOf = ({ directory }: MaintenanceContext): string => join(directory, '.offsite-restore');
 
-const decryptedOf = (site: Site): string => join(workOf(site), 'backup.tar.gz');
+const decryptedOf = (context: MaintenanceContext): string => join(workOf(context), 'backup.tar.gz');
 
 type Ask = MaintenanceOrders['recover']['ask'];
 type Served = Record<string, { readonly commit: string; readonly wasUp: boolean }>;
@@ -33,10 +33,10 @@ interface Begun extends Omit<FleetRecovery, 'targets'> {
   readonly backups: readonly StoredBackup[];
 }
 
-export async function recoverFleet(site: Site, ask: Ask): Promise<Outcome<FleetRecovery>> {
-  const begun = await begin(site, ask);
+export async function recoverFleet(context: MaintenanceContext, ask: Ask): Promise<Outcome<FleetRecovery>> {
+  const begun = await begin(context, ask);
   if (!begun.ok) return begun;
-  const opened = await openFleet(site.directory, site.account);
+  const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { source, restored, served, backups } = begun.value;
   const { last } = opened.value;
@@ -47,24 +47,27 @@ export async function recoverFleet(site: Site, ask: Ask): Promise<Outcome<FleetR
 const without = (skip: readonly string[], backups: readonly StoredBackup[]): StoredBackup[] =>
   backups.filter(({ name }) => !skip.includes(name));
 
-async function begin(site: Site, { bucket: named, keys, source, skip, confirm }: Ask): Promise<Outcome<Begun>> {
-  const planFile = join(workOf(site), 'plan.json');
-  if (existsSync(planFile) && (await hasRecords(site))) {
+async function begin(
+  context: MaintenanceContext,
+  { bucket: named, keys, source, skip, confirm }: Ask,
+): Promise<Outcome<Begun>> {
+  const planFile = join(workOf(context), 'plan.json');
+  if (existsSync(planFile) && (await hasRecords(context))) {
     const begun = JSON.parse(await readFile(planFile, 'utf8')) as Begun;
     if (source === null || `${begun.source}/`.startsWith(`${source}/`)) return ok(begun);
   }
-  const chosen = await withBucket(site, named, async (bucket) => {
+  const chosen = await withBucket(context, named, async (bucket) => {
     const stored = await bucket.list();
     return stored.ok ? chooseSource(without(skip, stored.value), source) : stored;
   });
   if (!chosen.ok) return chosen;
   const { fleet, backups } = chosen.value;
-  const file = await fetchForRecovery(site, { bucket: named, keys, backup: fleet });
+  const file = await fetchForRecovery(context, { bucket: named, keys, backup: fleet });
   if (!file.ok) return file;
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(() => rm(file.value));
   const served: Served = {};
-  const restored = await restoreFleet(site, { file: file.value, confirm, reason: null }, (store) =>
+  const restored = await restoreFleet(context, { file: file.value, confirm, reason: null }, (store) =>
     readServed(store, served),
   );
   if (!restored.ok) return offeringOlder(restored.refusal, fleet);
@@ -82,37 +85,37 @@ function offeringOlder(why: Refusal, { name }: StoredBackup): Outcome<never> {
 }
 
 export async function fetchForRecovery(
-  site: Site,
+  context: MaintenanceContext,
   { bucket: named, keys, backup }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
-  await mkdir(workOf(site), { recursive: true, mode: 0o700 });
-  const file = decryptedOf(site);
+  await mkdir(workOf(context), { recursive: true, mode: 0o700 });
+  const file = decryptedOf(context);
   await rm(file, { force: true });
-  const fetched = await withBucket(site, named, (bucket) => bucket.download(backup, keys, file));
+  const fetched = await withBucket(context, named, (bucket) => bucket.download(backup, keys, file));
   return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
 }
 
 export async function endRecovery(
-  site: Site,
+  context: MaintenanceContext,
   { isDone }: MaintenanceOrders['endRecovery']['ask'],
 ): Promise<Outcome<null>> {
-  await (isDone ? removeTree(workOf(site)) : rm(decryptedOf(site), { force: true }));
+  await (isDone ? removeTree(workOf(context)) : rm(decryptedOf(context), { force: true }));
   return ok(null);
 }
 
-async function hasRecords({ directory, account }: Site): Promise<boolean> {
+async function hasRecords({ directory, account }: MaintenanceContext): Promise<boolean> {
   const opened = await openFleet(directory, account);
   return opened.ok && existsSync(join(opened.value.last.fleet.directories.state, RECORDS));
 }
 
 async function withBucket<T>(
-  site: Site,
+  context: MaintenanceContext,
   { credentials: given, ...named }: NamedBucket,
   work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const credentials = given === 'instance-role' ? ok(given) : parseCredentials(given.text, 'The bucket’s key');
   if (!credentials.ok) return credentials;
-  return OffsiteBucket.use({ ...named, credentials: credentials.value, ...metadataOf({ machine: site }) }, work);
+  return OffsiteBucket.use({ ...named, credentials: credentials.value, ...metadataOf({ machine: context }) }, work);
 }
 
 async function readServed(store: RecordStore, served: Served): Promise<void> {

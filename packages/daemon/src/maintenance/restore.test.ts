@@ -22,15 +22,19 @@ test('a backup from before the region brings back no unclaimed service, batch or
   using home = mkdtempDisposableSync(join(tmpdir(), 'idunn-restore-'));
   const directory = join(home.path, 'fleet');
   const account = { root: false, home: home.path, environment: { XDG_RUNTIME_DIR: join(home.path, 'run') } };
-  const site = { directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers };
+  const context = { directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers };
   const binding = join(directory, 'bindings', 'app.toml');
   const regional = bindingFor(directory).replace('target = "shop"', 'target = "app"');
   const local = regional.replace('[region]', '');
   put(join(directory, 'fleet.toml'), 'schema = "idunn.fleet/v1"\nid = "main"\n');
   put(binding, local);
   const { directories } = must(await openFleet(directory, account)).last.fleet;
-  must(await makeDirectories(directories, site.user.uid));
-  const store = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  must(await makeDirectories(directories, context.user.uid));
+  const store = await openRecordStore({
+    file: join(directories.state, RECORDS),
+    kinds: ALL_KINDS,
+    clock: context.clock,
+  });
   const { incarnation, plan, release } = golden('target').admitted;
   const keys = [keyOf('target', 'app'), keyOf('incarnation', incarnation), keyOf('plan', plan)];
   const batch = keyOf('batch', golden('batch').id);
@@ -42,18 +46,22 @@ test('a backup from before the region brings back no unclaimed service, batch or
   await store.close();
   put(join(releaseDirectory(directories.releases, release), 'release.json'), '{}');
   const file = join(home.path, 'fleet.tar.gz');
-  must(await backUpFleet(site, { to: file, reason: null }));
+  must(await backUpFleet(context, { to: file, reason: null }));
 
   const key = join(directories.state, 'keys', 'region');
   put(key, 'the region’s key');
   put(binding, regional);
   const order = { file, confirm: 'main', reason: null };
-  const restored = await restoreFleet(site, order);
+  const restored = await restoreFleet(context, order);
   assert.match(restored.ok ? 'restored' : restored.refusal.reason, /would start app without a claim/);
   assert.ok(existsSync(key));
   put(binding, local);
-  assert.equal(must(await restoreFleet(site, order)).resumes, true);
-  const back = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  assert.equal(must(await restoreFleet(context, order)).resumes, true);
+  const back = await openRecordStore({
+    file: join(directories.state, RECORDS),
+    kinds: ALL_KINDS,
+    clock: context.clock,
+  });
   const batches = await back.list(batch.space, batch.kind, { limit: 1 });
   const sessions = await back.list(login.space, login.kind, { limit: 1 });
   await back.close();
@@ -61,25 +69,33 @@ test('a backup from before the region brings back no unclaimed service, batch or
 
   // On a new machine the target still expects a state, though its record had no id for it.
   rmSync(releaseDirectory(directories.releases, release), { recursive: true });
-  assert.equal(must(await restoreFleet(site, order)).resumes, false);
-  const anew = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  assert.equal(must(await restoreFleet(context, order)).resumes, false);
+  const anew = await openRecordStore({
+    file: join(directories.state, RECORDS),
+    kinds: ALL_KINDS,
+    clock: context.clock,
+  });
   const target = await readRecord(anew, 'target', 'app');
   await anew.close();
   assert.deepEqual([target?.admitted, target?.state], [null, {}]);
 
   put(binding, `node = "raven"\n${local}`);
-  assert.equal(must(await restoreFleet(site, order)).targets[0]?.machine, 'raven');
+  assert.equal(must(await restoreFleet(context, order)).targets[0]?.machine, 'raven');
 });
 
 test('a check names the targets that a version without agents would take for its own', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'idunn-check-'));
   const directory = join(home.path, 'fleet');
   const account = { root: false, home: home.path, environment: { XDG_RUNTIME_DIR: join(home.path, 'run') } };
-  const site = { directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers };
+  const context = { directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers };
   put(join(directory, 'fleet.toml'), 'schema = "idunn.fleet/v1"\nid = "main"\n');
   const { directories } = must(await openFleet(directory, account)).last.fleet;
-  must(await makeDirectories(directories, site.user.uid));
-  const store = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  must(await makeDirectories(directories, context.user.uid));
+  const store = await openRecordStore({
+    file: join(directories.state, RECORDS),
+    kinds: ALL_KINDS,
+    clock: context.clock,
+  });
   const raven = JSON.parse(readFileSync(new URL('../../golden/machine-v1.json', import.meta.url), 'utf8'));
   const records = [
     { key: { space: 'catalogue', kind: 'machine', id: 'raven' } as const, next: raven },
@@ -88,5 +104,5 @@ test('a check names the targets that a version without agents would take for its
   ];
   await store.commit({ mutations: records.map((one) => ({ ...one, expect: 'any' })) });
   await store.close();
-  assert.deepEqual(must(await checkFleet(site)).elsewhere, ['app']);
+  assert.deepEqual(must(await checkFleet(context)).elsewhere, ['app']);
 });

@@ -24,7 +24,7 @@ import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier, servedLast } from '../verify/dossier.ts';
 import { pathsIn } from './content.ts';
-import { type Site, scratchIn, withCopy } from './context.ts';
+import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
 import { unpackFleet } from './unpack.ts';
 
@@ -37,15 +37,15 @@ interface RestoreOrder {
 
 /** Puts a fleet's backup in place, and starts nothing. It can be repeated after an interruption. */
 export async function restoreFleet(
-  site: Site,
+  context: MaintenanceContext,
   { file, confirm, reason }: RestoreOrder,
   /** Reads the backup's records, before those of the old machine's deployments are dropped. */
   inspect?: (store: RecordStore) => Promise<void>,
 ): Promise<Outcome<FleetRestore>> {
-  const { directory } = site;
+  const { directory } = context;
   await using scratch = await scratchIn(directory);
   const [configuration, own] = [join(scratch.path, 'all/configuration'), join(scratch.path, 'all/idunn')];
-  const backup = await unpackFleet(site, file, join(scratch.path, 'all'));
+  const backup = await unpackFleet(context, file, join(scratch.path, 'all'));
   if (!backup.ok) return backup;
 
   // A fleet.toml that is here names the directories of this machine.
@@ -57,11 +57,11 @@ export async function restoreFleet(
     const why = `${file} is a backup of the fleet ${backup.value.fleet}, and ${directory} holds the fleet ${id}.`;
     return refused(refusal('fleet-exists', why));
   }
-  const directories = resolveDirectories(directory, parsed.value.fleet, site.account);
+  const directories = resolveDirectories(directory, parsed.value.fleet, context.account);
   const { state } = directories;
   // Services with users of their own pass through what is made here.
   const umask = process.umask(0o022);
-  const made = await makeDirectories(directories, site.user.uid).finally(() => process.umask(umask));
+  const made = await makeDirectories(directories, context.user.uid).finally(() => process.umask(umask));
   if (!made.ok) return made;
   using held = new DisposableStack();
   held.use(lockStore(join(state, RECORDS)));
@@ -70,9 +70,9 @@ export async function restoreFleet(
     return refused(refusal('fleet-exists', `${state} holds records or keys of the fleet ${id}.`, { remedy }));
   }
 
-  const resuming = await withCopy(site, join(own, RECORDS), async (store): Promise<Outcome<boolean>> => {
+  const resuming = await withCopy(context, join(own, RECORDS), async (store): Promise<Outcome<boolean>> => {
     const isHome = await hasRelease(store, directories.releases);
-    const unclaimed = isHome ? (await joinedSince(site, store)).join(', ') : '';
+    const unclaimed = isHome ? (await joinedSince(context, store)).join(', ') : '';
     if (unclaimed !== '') {
       const why = `${file} would start ${unclaimed} without a claim: it is from before [region] was deployed.`;
       const remedy = `Name a later backup. If no other machine runs ${unclaimed}, delete [region] from the binding.`;
@@ -89,21 +89,21 @@ export async function restoreFleet(
       store,
       RECORD_KINDS.filter(({ kind }) => kind === 'batch'),
     );
-    await enter(site, store, backup.value, reason);
+    await enter(context, store, backup.value, reason);
     return ok(isHome);
   });
   if (!resuming.ok) return resuming;
   const resumes = resuming.value;
   const kept = await addMissing(configuration, directory);
-  const replaced = await exchange(own, state, { resumes, nowMs: site.clock.wallMs() });
-  const opened = await openFleet(directory, site.account);
+  const replaced = await exchange(own, state, { resumes, nowMs: context.clock.wallMs() });
+  const opened = await openFleet(directory, context.account);
   if (!opened.ok) return opened;
   const targets = opened.value.last.targets.map((target) => needsOf(opened.value.last.fleet, target));
   return ok({ schema: 'idunn.fleet-restore/v1', backup: backup.value, directory, resumes, kept, replaced, targets });
 }
 
 /** Services of a region that these records would bring back as this machine's own, beside their home (R1). */
-async function joinedSince({ directory, account }: Site, store: RecordStore): Promise<readonly string[]> {
+async function joinedSince({ directory, account }: MaintenanceContext, store: RecordStore): Promise<readonly string[]> {
   const here = existsSync(join(directory, 'fleet.toml')) ? await openFleet(directory, account) : null;
   const joined: string[] = [];
   for (const [target, { binding }] of here?.ok ? here.value.last.fleet.bindings : []) {
@@ -156,7 +156,7 @@ async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise
 }
 
 async function enter(
-  { user, clock }: Site,
+  { user, clock }: MaintenanceContext,
   store: RecordStore,
   backup: FleetBackup,
   reason: string | null,

@@ -1,13 +1,13 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FleetBackup } from '@idunn/client';
-import { type BackupManifest, type CopySite, runArchiver } from '@idunn/drivers';
+import { type BackupManifest, type CopyContext, runArchiver } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { RECORDS } from '../context.ts';
 import { FLEET_STATE } from './content.ts';
-import { type Site, scratchIn, withCopy } from './context.ts';
+import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
-export const archiverSite = ({ timers, signal = new AbortController().signal }: Site): CopySite => ({
+export const archiverSite = ({ timers, signal = new AbortController().signal }: MaintenanceContext): CopyContext => ({
   activation: 'maintenance',
   timers,
   signal,
@@ -28,13 +28,17 @@ export const answerOf = (
 });
 
 /** Unpacks the backup of a fleet into a new directory, and checks its digest, each record and the history. */
-export async function unpackFleet(site: Site, file: string, to: string): Promise<Outcome<FleetBackup>> {
+export async function unpackFleet(
+  context: MaintenanceContext,
+  file: string,
+  to: string,
+): Promise<Outcome<FleetBackup>> {
   const status = statSync(file, { throwIfNoEntry: false });
   if (status?.isFile() !== true) {
     const reason = `${file} cannot be read: it ${status === undefined ? 'does not exist' : 'is not a regular file'}.`;
     return refused(refusal('backup-unreadable', reason, { remedy: WANTED }));
   }
-  const unpacked = await runArchiver({ kind: 'unpack', file, to, state: FLEET_STATE }, archiverSite(site));
+  const unpacked = await runArchiver({ kind: 'unpack', file, to, state: FLEET_STATE }, archiverSite(context));
   if (!unpacked.ok) {
     const { code } = unpacked.refusal;
     if (code === 'backup-no-space') return unpacked;
@@ -45,16 +49,16 @@ export async function unpackFleet(site: Site, file: string, to: string): Promise
   const lacking = ['configuration/fleet.toml', `idunn/${RECORDS}`].find((path) => !existsSync(join(to, path)));
   if (lacking !== undefined)
     return refused(refusal('backup-damaged', `${file} has no ${lacking}.`, { remedy: WANTED }));
-  await withCopy(site, join(to, 'idunn', RECORDS), () => Promise.resolve());
+  await withCopy(context, join(to, 'idunn', RECORDS), () => Promise.resolve());
   return ok(answerOf(file, status.size, unpacked.value));
 }
 
 const WANTED = 'Name a file as idunn backup --fleet wrote it.';
 
 export async function verifyFleetBackup(
-  site: Site,
+  context: MaintenanceContext,
   { file }: { readonly file: string },
 ): Promise<Outcome<FleetBackup>> {
-  await using scratch = await scratchIn(site.directory);
-  return await unpackFleet(site, file, join(scratch.path, 'unpacked'));
+  await using scratch = await scratchIn(context.directory);
+  return await unpackFleet(context, file, join(scratch.path, 'unpacked'));
 }

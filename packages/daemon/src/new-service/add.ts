@@ -6,14 +6,14 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/client/init';
 import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drafted } from './draft.ts';
 
 const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
 
 /** Writes the binding that the person saw. It comes last, so that no binding names what is not there. */
 export async function addService(
-  { store, machine, fleet }: Ground,
+  { store, machine, fleet }: DaemonContext,
   { draft, users, replaces, directories: [state, ...inside] }: Drafted,
   seen: string,
   by: Requester,

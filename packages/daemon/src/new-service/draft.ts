@@ -8,7 +8,7 @@ import { freePort, isFreePort, quoted, RECIPE, readEngine, readMachine, readSour
 import type { CommitView } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Examination, Examined } from './examine.ts';
 
@@ -26,8 +26,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'source-access-denied': 'Check the address. Clone a private repository on the daemon’s machine, and give that path.',
 };
 
-export interface DraftMeans {
-  readonly ground: Ground;
+export interface DraftDeps {
+  readonly context: DaemonContext;
   readonly drivers: Pick<Drivers, 'source' | 'delegated'>;
   /** Whether the records or the region know a target of this name. */
   readonly isKnown: (target: string) => Promise<boolean>;
@@ -42,13 +42,13 @@ export interface Drafted extends Pick<Examined, 'users' | 'directories'> {
 
 /** Reads the commit as the fleet's reader, and drafts its files. It changes nothing but an object cache. */
 export async function draftService(
-  means: DraftMeans,
+  deps: DraftDeps,
   wishes: ServiceWishes,
   signal: AbortSignal,
 ): Promise<Outcome<Drafted>> {
-  const { ground, drivers } = means;
-  const { directory: fleet } = ground.fleet;
-  const { root, home } = ground.machine.account;
+  const { context, drivers } = deps;
+  const { directory: fleet } = context.fleet;
+  const { root, home } = context.machine.account;
   // Whoever types ~ at a root daemon hardly means root's home.
   const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
   const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
@@ -57,7 +57,7 @@ export async function draftService(
     return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
   }
   const origin = transport === 'file' ? resolve(typed) : typed;
-  await ground.fleet.read();
+  await context.fleet.read();
   const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
   const read = await drivers.source.look({ origin, ref }, (view) => readCommit(view, wishes.directory ?? ''), signal);
   if (!read.ok) return refused({ ...read.refusal, remedy: REMEDIES[read.refusal.code] ?? read.refusal.remedy });
@@ -68,19 +68,19 @@ export async function draftService(
       refusal('init-repository-unusable', reason, { remedy: 'Commit the program, or correct “Directory”.' }),
     );
   }
-  const machine = await readMachine((name) => ground.machine.account.environment[name]);
-  const engine = await readEngine(found, fleet, (name) => ground.machine.account.environment[name]);
+  const machine = await readMachine((name) => context.machine.account.environment[name]);
+  const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
   const controlGroups = drivers.delegated !== null;
   const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
   const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
-  const asked: Examination = { wishes, facts, committed, fleet, port, user: ground.machine.user };
+  const asked: Examination = { wishes, facts, committed, fleet, port, user: context.machine.user };
   const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
   if (!examined.ok) return examined;
   const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
   const path = join(fleet, 'bindings', `${shown.target}.toml`);
-  const replaced = await failedGuess(means, shown.target, path, origin);
+  const replaced = await failedGuess(deps, shown.target, path, origin);
   const replaces = replaced !== null;
-  const obstacles = await obstaclesOf(means, examined.value, { file: path, port, replaced });
+  const obstacles = await obstaclesOf(deps, examined.value, { file: path, port, replaced });
   const drafts = {
     fleet: { directory: fleet, text: null },
     recipe: { file: shown.recipe.path, text: checked.recipe },
@@ -94,7 +94,7 @@ export async function draftService(
 }
 
 /** The text of a binding that was added from this origin, that nobody has edited, and under which nothing served. */
-async function failedGuess({ unproven }: DraftMeans, target: string, file: string, origin: string) {
+async function failedGuess({ unproven }: DraftDeps, target: string, file: string, origin: string) {
   const text = await readFile(file, 'utf8').catch(() => '');
   const isOurs = text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
   return isOurs ? text : null;
@@ -123,14 +123,14 @@ async function readCommit({ ref, commit, files, read }: CommitView, prefix: stri
 }
 
 async function obstaclesOf(
-  { ground, isKnown }: DraftMeans,
+  { context, isKnown }: DraftDeps,
   { target, recipe, missing, directories: [state] }: Examined,
   { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
 ): Promise<Refusal[]> {
   const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
   const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
   const hasFile = (await lstat(file).catch(() => null)) !== null;
-  const isTaken = hasFile || ground.fleet.last.targets.includes(target) || (await isKnown(target));
+  const isTaken = hasFile || context.fleet.last.targets.includes(target) || (await isKnown(target));
   if (target === OBSERVER_TARGET || (isTaken && replaced === null)) {
     const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
     return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];

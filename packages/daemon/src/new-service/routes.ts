@@ -5,7 +5,7 @@ import { readBody, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';
 import { whereElse } from '../api/region-routes.ts';
 import { whoAsks } from '../api/requester.ts';
-import type { DraftMeans } from './draft.ts';
+import type { DraftDeps } from './draft.ts';
 
 const WAITING_LIMIT = 8;
 const ENTRIES_LIMIT = 500;
@@ -27,7 +27,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
   let last: Promise<unknown> = Promise.resolve();
   let waiting = 0;
   /** One at a time: they share an object cache, and the second must see the port and the name that the first took. */
-  async function inTurn<T>(reply: FastifyReply, work: (means: DraftMeans, signal: AbortSignal) => Promise<Outcome<T>>) {
+  async function inTurn<T>(reply: FastifyReply, work: (deps: DraftDeps, signal: AbortSignal) => Promise<Outcome<T>>) {
     const { drafting } = parts;
     if (drafting === undefined || waiting >= WAITING_LIMIT) {
       const remedy = 'Ask again in a moment.';
@@ -44,8 +44,8 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
   server.post('/v1/services/draft', async (request, reply) => {
     const body = readBody(serviceWishes, request.body);
     if (!body.ok) return send(reply, body);
-    return inTurn(reply, async (means, signal) => {
-      const drafted = await (await import('./draft.ts')).draftService(means, body.value, signal);
+    return inTurn(reply, async (deps, signal) => {
+      const drafted = await (await import('./draft.ts')).draftService(deps, body.value, signal);
       return drafted.ok ? ok(drafted.value.draft) : drafted;
     });
   });
@@ -53,10 +53,10 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
     const body = readBody(addServiceRequest, request.body);
     if (!body.ok) return send(reply, body);
     const by = await whoAsks(parts, request);
-    return inTurn(reply, async (means, signal) => {
-      const drafted = await (await import('./draft.ts')).draftService(means, body.value.wishes, signal);
+    return inTurn(reply, async (deps, signal) => {
+      const drafted = await (await import('./draft.ts')).draftService(deps, body.value.wishes, signal);
       if (!drafted.ok) return drafted;
-      return (await import('./add.ts')).addService(means.ground, drafted.value, body.value.digest, by);
+      return (await import('./add.ts')).addService(deps.context, drafted.value, body.value.digest, by);
     });
   });
 }

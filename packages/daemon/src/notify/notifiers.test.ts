@@ -62,7 +62,7 @@ async function bench(t: TestContext, untold: readonly IncidentEvent[], codes: Re
         return () => undefined;
       },
     },
-    means: { wallMs: () => 0, uid: 0 },
+    deps: { wallMs: () => 0, uid: 0 },
     redact: async (_target, text) => text,
     log: () => undefined,
   });
@@ -137,7 +137,7 @@ test('a certificate that runs out is told to the way that asked for it, and then
     files: [{ id: 'mail', command: [process.execPath, '-e', ...words], codes: [code] }],
     engine: engine as EngineApi,
     timers: { after: () => () => undefined },
-    means: { wallMs: () => 0, uid: 0 },
+    deps: { wallMs: () => 0, uid: 0 },
     redact: async (_target, text) => text,
     log: (text) => told.reject(new Error(text)),
   });

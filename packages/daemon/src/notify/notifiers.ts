@@ -4,7 +4,7 @@ import type { NotifierFile } from '@idunn/release';
 import { type IncidentNotice, Notifier } from './notifier.ts';
 import { readToken } from './secret-file.ts';
 import { readSigningKey } from './signing.ts';
-import { type WayMeans, wayOf } from './ways.ts';
+import { type WayDeps, wayOf } from './ways.ts';
 
 export interface Notifiers {
   hear(event: EngineEvent): void;
@@ -46,12 +46,12 @@ export function createNotifiers(parts: {
   readonly files: readonly NotifierFile[];
   readonly engine: EngineApi;
   readonly timers: Timers;
-  readonly means: WayMeans;
+  readonly deps: WayDeps;
   /** Takes out of a text what was bound as a secret of the target (F30). */
   readonly redact: (target: string, text: string) => Promise<string>;
   readonly log: (text: string) => void;
 }): Notifiers {
-  const { fleet, files, engine, timers, means, redact, log } = parts;
+  const { fleet, files, engine, timers, deps, redact, log } = parts;
   /** Of each notice that not every way has: those that do not. */
   const waiting = new Map<string, Set<string>>();
   const notifiers = files.map((file) => {
@@ -62,7 +62,7 @@ export function createNotifiers(parts: {
       waiting.delete(idOf({ incident, state }));
       engine.noteTold(incident, state);
     };
-    return { file, notifier: new Notifier(wayOf(file, means), timers, taken, log) };
+    return { file, notifier: new Notifier(wayOf(file, deps), timers, taken, log) };
   });
 
   async function tell({ at, target, state, incident, code, detail, remedy }: IncidentEvent): Promise<void> {

@@ -10,7 +10,7 @@ import { readSigningKey, webhookHeaders } from './signing.ts';
 const PATIENCE_MS = 30_000;
 
 /** What a way needs of the machine. */
-export interface WayMeans {
+export interface WayDeps {
   /** Wall clock: who is told compares it with their own. */
   readonly wallMs: () => number;
   /** Whose secret files are. */
@@ -18,7 +18,7 @@ export interface WayMeans {
 }
 
 /** The way that a `[[notify]]` of fleet.toml asks for. `patienceMs`: how long one delivery may take, all of it. */
-export function wayOf(file: NotifierFile, means: WayMeans, patienceMs = PATIENCE_MS): NotifyChannel {
+export function wayOf(file: NotifierFile, deps: WayDeps, patienceMs = PATIENCE_MS): NotifyChannel {
   const { id, webhook, command } = file;
   return {
     id,
@@ -27,7 +27,7 @@ export function wayOf(file: NotifierFile, means: WayMeans, patienceMs = PATIENCE
       const body = JSON.stringify(notice);
       return webhook === undefined
         ? run(command ?? [], body, limit)
-        : post(new URL(webhook), file, `${notice.incident}-${notice.state}`, body, means, limit);
+        : post(new URL(webhook), file, `${notice.incident}-${notice.state}`, body, deps, limit);
     },
   };
 }
@@ -38,7 +38,7 @@ async function post(
   { token_file, secret_file }: NotifierFile,
   id: string,
   body: string,
-  { wallMs, uid }: WayMeans,
+  { wallMs, uid }: WayDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const token = token_file === undefined ? null : await readToken(token_file, uid);

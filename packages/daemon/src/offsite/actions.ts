@@ -4,7 +4,7 @@ import type { Offsite, OffsiteInitRequest } from '@idunn/client';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/drivers/s3';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { changeFleetFile } from '../region/fleet-file.ts';
 import { withSection } from '../region/section.ts';
 import { bucketSettings, metadataOf } from '../region/site.ts';
@@ -17,24 +17,24 @@ import { type UploadRound, uploadRound } from './round.ts';
 import { lacksOf, NOT_CONFIGURED } from './settings.ts';
 
 export async function upload(
-  ground: Ground,
+  context: DaemonContext,
   settings: OffsiteSettings,
   round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
 ): Promise<Outcome<unknown>> {
-  const folders = await ownFolders(ground.directories.state, ground.fleet.last.fleet.id);
+  const folders = await ownFolders(context.directories.state, context.fleet.last.fleet.id);
   const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders });
-  return OffsiteBucket.use(bucketSettings(ground, settings), work, round.signal);
+  return OffsiteBucket.use(bucketSettings(context, settings), work, round.signal);
 }
 
-export async function list(ground: Ground, local: LocalBackups): Promise<Outcome<Offsite>> {
-  const { fleet } = ground.fleet.last;
+export async function list(context: DaemonContext, local: LocalBackups): Promise<Outcome<Offsite>> {
+  const { fleet } = context.fleet.last;
   if (fleet.offsite === undefined) return NOT_CONFIGURED;
   const { bucket, recipients, schedule, keepDays } = fleet.offsite;
-  const folders = await ownFolders(ground.directories.state, fleet.id);
-  const stored = await OffsiteBucket.use(bucketSettings(ground, fleet.offsite), (one) => one.list(folders.fleet));
+  const folders = await ownFolders(context.directories.state, fleet.id);
+  const stored = await OffsiteBucket.use(bucketSettings(context, fleet.offsite), (one) => one.list(folders.fleet));
   if (!stored.ok) return stored;
   const { backups } = await local.list();
-  const nowMs = ground.machine.clock.wallMs();
+  const nowMs = context.machine.clock.wallMs();
   const nextMs = nextTime(schedule, nowMs);
   return ok({
     schema: 'idunn.offsite/v1',
@@ -49,8 +49,8 @@ export async function list(ground: Ground, local: LocalBackups): Promise<Outcome
 }
 
 /** Tests the bucket, and only then keeps its key and writes `[offsite]`. */
-export async function init(ground: Ground, request: OffsiteInitRequest): Promise<Outcome<unknown>> {
-  const present = (await ground.fleet.read()).fleet.offsite;
+export async function init(context: DaemonContext, request: OffsiteInitRequest): Promise<Outcome<unknown>> {
+  const present = (await context.fleet.read()).fleet.offsite;
   const typed = request.bucket.trim().replace(/\/$/, '');
   const location = parseBucketUrl(typed);
   if (!location.ok) return location;
@@ -68,12 +68,12 @@ export async function init(ground: Ground, request: OffsiteInitRequest): Promise
   const usable = encrypterFor(recipients);
   if (!usable.ok) return usable;
   const caFile = request.caFile === undefined ? (present?.caFile ?? null) : request.caFile;
-  const access = { url, credentials, ...(caFile === null ? {} : { caFile }), ...metadataOf(ground) };
+  const access = { url, credentials, ...(caFile === null ? {} : { caFile }), ...metadataOf(context) };
   const tested = await OffsiteBucket.use(access, (bucket) => bucket.test());
   if (!tested.ok) return tested;
   if (recipients.length === 0) return refused(refusal('offsite-key-needed', 'No public age key was given.'));
 
-  const own = join(ground.directories.state, 'keys', 'offsite-bucket');
+  const own = join(context.directories.state, 'keys', 'offsite-bucket');
   const file = credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : own;
   const values = {
     bucket: url,
@@ -83,7 +83,7 @@ export async function init(ground: Ground, request: OffsiteInitRequest): Promise
     ca_file: caFile,
     ...(request.recipients === undefined ? {} : { recipients }),
   };
-  const change = await changeFleetFile(ground.fleet.directory, (text) => withSection(text, values, 'offsite'));
+  const change = await changeFleetFile(context.fleet.directory, (text) => withSection(text, values, 'offsite'));
   if (!change.ok) return change;
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
     const kept = await replaceFile(own, credentialsText(credentials));

@@ -5,7 +5,7 @@ import { WHOLE_FLEET } from '@idunn/authority';
 import { type BackupFile, fileNameOf, type GitSource } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { type BackupKeeper, IDUNN } from '../backups/keeper.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { backUpFleet } from '../maintenance/backup.ts';
 import { namesIn } from '../maintenance/context.ts';
 import { builtLast } from '../verify/dossier.ts';
@@ -29,19 +29,19 @@ export const localBackup = ({ file, bytes, manifest: { target, fleet, takenAt } 
 });
 
 export class LocalBackups {
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #keeper: BackupKeeper;
   readonly #source: Pick<GitSource, 'bundle'>;
 
-  constructor(ground: Ground, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>) {
-    this.#ground = ground;
+  constructor(context: DaemonContext, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>) {
+    this.#context = context;
     this.#keeper = keeper;
     this.#source = source;
   }
 
   /** Scheduled and manual backups. A directory that cannot be read keeps no other from being uploaded. */
   async list(): Promise<{ readonly backups: readonly LocalBackup[]; readonly faults: readonly Refusal[] }> {
-    const { fleet, targets } = this.#ground.fleet.last;
+    const { fleet, targets } = this.#context.fleet.last;
     const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
     for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
       const directory = targets.includes(subject) ? this.#keeper.settingsOf(subject).directory : this.#directory;
@@ -58,15 +58,15 @@ export class LocalBackups {
 
   /** A machine on which nothing has served has nothing to say, and must not pass for the fleet's newest. */
   async hasServed(): Promise<boolean> {
-    for (const target of this.#ground.fleet.last.targets) {
-      if ((await builtLast(this.#ground.store, target)) !== null) return true;
+    for (const target of this.#context.fleet.last.targets) {
+      if ((await builtLast(this.#context.store, target)) !== null) return true;
     }
     return false;
   }
 
   /** Takes the fleet's own backup. It is taken even if the commits of one origin cannot be had; that is answered. */
   async takeFleet(signal: AbortSignal): Promise<Outcome<{ readonly lacks: Refusal | null }>> {
-    const { fleet, machine } = this.#ground;
+    const { fleet, machine } = this.#context;
     const bundled = await this.#bundleOrigins(signal);
     const site = { ...machine, directory: fleet.directory, signal };
     const taken = await backUpFleet(site, { to: null, reason: null }, 'scheduled');
@@ -85,12 +85,12 @@ export class LocalBackups {
   }
 
   get #directory(): string {
-    return join(this.#ground.directories.state, 'backups');
+    return join(this.#context.directories.state, 'backups');
   }
 
   async #bundleOrigins(signal: AbortSignal): Promise<Outcome<unknown>> {
-    const { directories, store } = this.#ground;
-    const { fleet, targets } = this.#ground.fleet.last;
+    const { directories, store } = this.#context;
+    const { fleet, targets } = this.#context.fleet.last;
     const sources = sourcesIn(directories.state);
     await mkdir(sources, { recursive: true, mode: 0o700 });
     const wanted = new Set<string>();

@@ -2,7 +2,7 @@ import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { OffsiteParts } from '../api/parts.ts';
 import type { BackupKeeper } from '../backups/keeper.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { LocalBackups } from './local.ts';
 import { isCovered, NOT_CONFIGURED } from './settings.ts';
@@ -10,7 +10,7 @@ import { OffsiteUploader } from './uploader.ts';
 
 const actions = () => import('./actions.ts');
 
-interface OffsiteMeans {
+interface OffsiteDeps {
   readonly keeper: BackupKeeper;
   readonly source: Drivers['source'];
   /** Has the scheduler take up changed settings; the uploader follows it. */
@@ -20,31 +20,31 @@ interface OffsiteMeans {
 }
 
 export function composeOffsite(
-  ground: Ground,
-  { keeper, source, look, prune }: OffsiteMeans,
+  context: DaemonContext,
+  { keeper, source, look, prune }: OffsiteDeps,
   engine: Pick<EngineApi, 'reportBackups'>,
 ): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
-  const { fleet, machine, directories } = ground;
-  const local = new LocalBackups(ground, keeper, source);
+  const { fleet, machine, directories } = context;
+  const local = new LocalBackups(context, keeper, source);
   const uploader = new OffsiteUploader({
     settings: () => fleet.last.fleet.offsite,
     local,
     prepare: async () => (await import('./folders.ts')).ownFolders(directories.state, fleet.last.fleet.id),
-    upload: async (settings, round) => (await actions()).upload(ground, settings, round),
+    upload: async (settings, round) => (await actions()).upload(context, settings, round),
     report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
     clock: machine.clock,
     timers: machine.timers,
-    log: (text) => ground.log.warn({ part: 'offsite' }, text),
+    log: (text) => context.log.warn({ part: 'offsite' }, text),
   });
   const list: OffsiteParts['list'] = async () => {
     if ((await fleet.read()).fleet.offsite === undefined) return NOT_CONFIGURED;
     look();
-    return (await actions()).list(ground, local);
+    return (await actions()).list(context, local);
   };
   const parts: OffsiteParts = {
     list,
     async init(request) {
-      const written = await (await actions()).init(ground, request);
+      const written = await (await actions()).init(context, request);
       if (!written.ok) return written;
       // A new key of the bucket changes no setting, and may be what the uploads wait for.
       uploader.taken();

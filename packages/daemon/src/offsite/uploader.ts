@@ -18,7 +18,7 @@ export const AFTER_DEPLOYMENT_MS = 900_000;
 export const WAITING_LIMIT = 3;
 const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
 
-export interface UploaderMeans {
+export interface UploaderDeps {
   readonly settings: () => OffsiteSettings | undefined;
   readonly local: Pick<LocalBackups, 'list' | 'hasServed' | 'takeFleet' | 'remove'>;
   /** Chooses the folders in the bucket, which the fleet's backup must name. */
@@ -35,7 +35,7 @@ export interface UploaderMeans {
 
 /** Decides when the fleet is backed up and when backups are uploaded, and reports what is amiss. */
 export class OffsiteUploader {
-  readonly #means: UploaderMeans;
+  readonly #deps: UploaderDeps;
   readonly #stop = new AbortController();
   #cancelTimer: (() => void) | null = null;
   /** The end of the rounds that are under way or queued. */
@@ -56,16 +56,16 @@ export class OffsiteUploader {
   #stored: ReadonlySet<string> | null = null;
   #hasTried = false;
 
-  constructor(means: UploaderMeans) {
-    this.#means = means;
+  constructor(deps: UploaderDeps) {
+    this.#deps = deps;
   }
 
   /** Takes up changed settings and begins what is due. It never waits, so an upload that hangs becomes overdue. */
   look(): void {
     if (this.#stop.signal.aborted) return;
     const settings = this.#follow();
-    if (settings === undefined) return this.#means.report(new Map());
-    if (this.#working === null && this.#dueMs <= this.#means.clock.wallMs()) void this.run(false);
+    if (settings === undefined) return this.#deps.report(new Map());
+    if (this.#working === null && this.#dueMs <= this.#deps.clock.wallMs()) void this.run(false);
     this.#rest();
   }
 
@@ -99,7 +99,7 @@ export class OffsiteUploader {
   /** Of one target's files, those that must stay on this machine because the bucket is not known to have them. */
   awaited(backups: readonly LocalBackup[]): readonly LocalBackup[] {
     this.#follow();
-    const newest = newestFirst(upTo(this.#means.clock.wallMs(), backups)).slice(0, WAITING_LIMIT);
+    const newest = newestFirst(upTo(this.#deps.clock.wallMs(), backups)).slice(0, WAITING_LIMIT);
     return newest.filter(({ name }) => this.#stored?.has(name) !== true);
   }
 
@@ -110,7 +110,7 @@ export class OffsiteUploader {
   }
 
   #follow(): OffsiteSettings | undefined {
-    const settings = this.#means.settings();
+    const settings = this.#deps.settings();
     if (JSON.stringify(settings) === this.#followed) return settings;
     this.#followed = JSON.stringify(settings);
     this.#dueMs = 0;
@@ -121,7 +121,7 @@ export class OffsiteUploader {
   }
 
   async #round(withFleet: boolean): Promise<Outcome<unknown>> {
-    const { clock, log } = this.#means;
+    const { clock, log } = this.#deps;
     const settings = this.#follow();
     if (settings === undefined) return NOT_CONFIGURED;
     this.#dueMs = Number.POSITIVE_INFINITY;
@@ -144,7 +144,7 @@ export class OffsiteUploader {
 
   /** The targets' backups are uploaded even if that of the fleet fails. */
   async #work(settings: OffsiteSettings, withFleet: boolean): Promise<readonly Refusal[]> {
-    const { local, clock, prepare, upload } = this.#means;
+    const { local, clock, prepare, upload } = this.#deps;
     const { signal } = this.#stop;
     signal.throwIfAborted();
     const { source } = await prepare();
@@ -184,7 +184,7 @@ export class OffsiteUploader {
 
   /** Also due after each target's backup, so that the bindings, secrets and commits that go with it are there too. */
   #fleetDueMs({ schedule }: OffsiteSettings, backups: readonly LocalBackup[]): number {
-    const [newest] = newestFirst(upTo(this.#means.clock.wallMs(), backups));
+    const [newest] = newestFirst(upTo(this.#deps.clock.wallMs(), backups));
     if (newest === undefined || !isOfFleet(newest)) return 0;
     const lastMs = Date.parse(newest.takenAt);
     const scheduledMs = nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY;
@@ -194,7 +194,7 @@ export class OffsiteUploader {
   /** Reports what is amiss, and sets the timer. */
   #rest(): void {
     if (this.#stop.signal.aborted) return;
-    const { clock, timers, report } = this.#means;
+    const { clock, timers, report } = this.#deps;
     const nowMs = clock.wallMs();
     const causes = new Map<IncidentCode, string>();
     if (this.#lacks !== null) {

@@ -9,7 +9,7 @@ import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
 import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 import type { SessionRecord } from './record.ts';
-import { type Entrance, letsIn, type SessionBook } from './sessions.ts';
+import { type Entrance, letsIn, type SessionStore } from './sessions.ts';
 import { siteOf } from './site.ts';
 
 export const FAILURES_LIMIT = 20;
@@ -21,7 +21,7 @@ const TIMER_LIMIT_MS = 2 ** 31 - 1;
 export interface GateOptions extends Pick<Routed, 'targetOf'> {
   /** Gets the requests of sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
-  readonly book: SessionBook;
+  readonly book: SessionStore;
   readonly site: string;
   readonly clock: Clock;
   readonly timers: Timers;

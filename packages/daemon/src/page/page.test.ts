@@ -20,7 +20,7 @@ import { FAILURES_LIMIT, FAILURES_WINDOW_MS, OPEN_REQUESTS_LIMIT } from './gate.
 import { ROUTES } from './permit.ts';
 import { sessionRecord } from './record.ts';
 import { pageRoutes } from './routes.ts';
-import { LINK_LIFETIME_MS, SESSIONS_LIMIT, type SessionMeans } from './sessions.ts';
+import { LINK_LIFETIME_MS, SESSIONS_LIMIT, type SessionDeps } from './sessions.ts';
 
 const PORT = 17_000;
 const ORIGIN = `http://127.0.0.1:${PORT}`;
@@ -32,7 +32,7 @@ const codeOf = (answer: Response): string =>
 function memoryStore() {
   const records = new Map<string, StoredRecord>();
   const history: HistoryDraft[] = [];
-  const store: SessionMeans['store'] = {
+  const store: SessionDeps['store'] = {
     list: () => Promise.resolve([...records.values()]),
     commit(batch) {
       for (const { key, next } of batch.mutations) {

@@ -7,11 +7,11 @@ import type { PageSettings } from '@idunn/release';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
 import type { SessionRecord } from './record.ts';
-import { type Entrance, SessionBook, type SessionMeans } from './sessions.ts';
+import { type Entrance, type SessionDeps, SessionStore } from './sessions.ts';
 
 const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 
-export interface PageOptions extends SessionMeans, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
+export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
 }
@@ -31,7 +31,7 @@ const listOf = (records: readonly SessionRecord[]): Sessions => ({
 /** The way in for browsers, and what the operator asks about it. */
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
-  const book = new SessionBook(options);
+  const book = new SessionStore(options);
   const entrances = new WeakMap<IncomingMessage, Entrance>();
   const gate = pageGate({ ...options, book, site, entranceOf: (request) => entrances.get(request) ?? { origin: '' } });
   await gate.ready();

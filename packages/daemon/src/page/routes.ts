@@ -8,7 +8,7 @@ import type { ApiParts } from '../api/parts.ts';
 import { visitors, whoAsks } from '../api/requester.ts';
 import type { openPage, PageOptions } from './page.ts';
 
-export interface PageGround extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
+export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
   /** As the fleet's files were last read. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }
@@ -20,16 +20,16 @@ export interface PageGround extends Pick<PageOptions, 'store' | 'ids' | 'site'> 
 export function pageRoutes(
   api: FastifyInstance,
   parts: Pick<ApiParts, 'requester' | 'engine' | 'fleet' | 'clock' | 'timers'>,
-  ground: PageGround,
+  context: PageContext,
 ): () => Promise<void> {
   const { clock, timers } = parts;
   const targetOf = async (id: string): Promise<string | null> => (await parts.engine.transaction(id))?.target ?? null;
   let loaded: ReturnType<typeof openPage> | null = null;
   const page = (): ReturnType<typeof openPage> =>
     (loaded ??= import('./page.ts').then((one) =>
-      one.openPage({ ...ground, api, clock, timers, log: api.log, targetOf }),
+      one.openPage({ ...context, api, clock, timers, log: api.log, targetOf }),
     ));
-  const address = async () => (await page()).address(ground.fleet().id, ground.fleet().page ?? null);
+  const address = async () => (await page()).address(context.fleet().id, context.fleet().page ?? null);
   api.addHook('preClose', async () => (await loaded)?.close());
 
   // The route is judged before a byte of the body is read, and the body before the route's handler sees it.
@@ -84,7 +84,7 @@ export function pageRoutes(
   });
 
   return async () => {
-    const problem = ground.fleet().page === undefined ? null : (await address()).problem;
+    const problem = context.fleet().page === undefined ? null : (await address()).problem;
     if (problem !== null) api.log.error({ part: 'page', refusal: problem }, problem.reason);
   };
 }

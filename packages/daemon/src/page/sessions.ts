@@ -38,7 +38,7 @@ export interface Entrance {
 export const letsIn = ({ origin, only }: Entrance, record: SessionRecord): boolean =>
   record.origin === origin && (only === undefined || only === record.id);
 
-export interface SessionMeans {
+export interface SessionDeps {
   readonly store: Pick<RecordStore, 'list' | 'commit'>;
   readonly clock: Clock;
   readonly ids: Ids;
@@ -50,14 +50,14 @@ type Change = { readonly id: string; readonly next: SessionRecord | null; readon
 const digestOf = (secret: string): string => digestBytes(Buffer.from(secret));
 
 /** The links and sessions of the page. They are held in memory too, so that a stranger costs no read of the store. */
-export class SessionBook {
-  readonly #means: SessionMeans;
+export class SessionStore {
+  readonly #deps: SessionDeps;
   readonly #onEnd = new Set<(id: string) => void>();
   #held: Promise<Map<string, SessionRecord>> | null = null;
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(means: SessionMeans) {
-    this.#means = means;
+  constructor(deps: SessionDeps) {
+    this.#deps = deps;
   }
 
   onEnd(listener: (id: string) => void): void {
@@ -66,7 +66,7 @@ export class SessionBook {
 
   async list(): Promise<readonly SessionRecord[]> {
     const all = [...(await this.#records()).values()];
-    return all.filter(({ expiresAtMs }) => expiresAtMs > this.#means.clock.wallMs());
+    return all.filter(({ expiresAtMs }) => expiresAtMs > this.#deps.clock.wallMs());
   }
 
   async find({ origin, key, cookies }: Credential): Promise<SessionRecord | null> {
@@ -81,7 +81,7 @@ export class SessionBook {
       if ((await this.list()).length >= SESSIONS_LIMIT) {
         return refused(refusal('session-limit', `The fleet has ${SESSIONS_LIMIT} sessions and unused links.`));
       }
-      const { clock, ids } = this.#means;
+      const { clock, ids } = this.#deps;
       const secret = ids.fresh('link');
       const record: SessionRecord = {
         schema: 'idunn.page-session/v1',
@@ -104,7 +104,7 @@ export class SessionBook {
       const digest = digestOf(secret);
       const link = (await this.list()).find(({ proof }) => proof.state === 'link' && proof.secret === digest);
       if (link?.proof.state !== 'link' || !letsIn(entrance, link)) return null;
-      const { clock, ids } = this.#means;
+      const { clock, ids } = this.#deps;
       const [cookie, key] = [ids.fresh('cookie'), ids.fresh('key')];
       const record: SessionRecord = {
         ...link,
@@ -132,13 +132,13 @@ export class SessionBook {
   }
 
   #change(kind: string, by: Requester, { id }: SessionRecord, next: Change['next'], body: JsonObject): Change {
-    const atMs = this.#means.clock.wallMs();
+    const atMs = this.#deps.clock.wallMs();
     return { id, next, entry: askedEntry(by, { kind, subject: SUBJECT, atMs, body: { name: id, ...body } }) };
   }
 
   /** Every write also deletes what has expired. */
   async #commit(asked: readonly Change[]): Promise<void> {
-    const { store, clock } = this.#means;
+    const { store, clock } = this.#deps;
     const records = await this.#records();
     const changes = [...records.values()]
       .filter(({ id, expiresAtMs }) => expiresAtMs <= clock.wallMs() && !asked.some((one) => one.id === id))
@@ -160,7 +160,7 @@ export class SessionBook {
   }
 
   #records(): Promise<Map<string, SessionRecord>> {
-    this.#held ??= this.#means.store.list(SESSION_KIND.space, SESSION_KIND.kind, { limit: 2 * SESSIONS_LIMIT }).then(
+    this.#held ??= this.#deps.store.list(SESSION_KIND.space, SESSION_KIND.kind, { limit: 2 * SESSIONS_LIMIT }).then(
       (stored) => new Map(stored.map(({ key, value }) => [key.id, value as SessionRecord])),
       (fault: unknown) => {
         this.#held = null;

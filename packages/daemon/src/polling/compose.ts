@@ -2,15 +2,19 @@ import { ok } from '@idunn/kernel';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { ApiParts } from '../api/parts.ts';
 import { whyNotAlone } from '../batches/routes.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { type PollMeans, pollOnce } from './poll-once.ts';
+import { type PollDeps, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
 
 /** `api` is asked at each use, because the API shows the poller's status. */
-export function composePolling({ store, fleet, machine, log }: Ground, drivers: Drivers, api: () => ApiParts): Poller {
+export function composePolling(
+  { store, fleet, machine, log }: DaemonContext,
+  drivers: Drivers,
+  api: () => ApiParts,
+): Poller {
   const { clock, timers, ids } = machine;
-  const means: PollMeans = {
+  const deps: PollDeps = {
     store,
     ids,
     clock,
@@ -29,7 +33,7 @@ export function composePolling({ store, fleet, machine, log }: Ground, drivers: 
       const reading = await fleet.readFor(target);
       return reading.ok ? ok(reading.value.fleet.bindings.get(target)?.binding ?? null) : reading;
     },
-    poll: (binding, signal) => pollOnce(means, binding, signal),
+    poll: (binding, signal) => pollOnce(deps, binding, signal),
     log: (target, text) => log.warn({ part: 'polling', target }, text),
   });
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { blankTarget, type Command } from '@idunn/authority';
 import { ok, type RecordValue, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
-import { type PollMeans, pollOnce } from './poll-once.ts';
+import { type PollDeps, pollOnce } from './poll-once.ts';
 
 const BINDING = { target: 'web', source: { ref: 'refs/heads/main' } } as Binding;
 
@@ -23,7 +23,7 @@ function worldOf(crashAt = -1) {
       moment();
       return result;
     });
-  const means: PollMeans = {
+  const deps: PollDeps = {
     ids: randomIds,
     clock: systemClock(),
     head: () => Promise.resolve(ok('new')),
@@ -40,8 +40,7 @@ function worldOf(crashAt = -1) {
         }),
     },
   };
-  const poll = (more: Partial<PollMeans> = {}) =>
-    pollOnce({ ...means, ...more }, BINDING, new AbortController().signal);
+  const poll = (more: Partial<PollDeps> = {}) => pollOnce({ ...deps, ...more }, BINDING, new AbortController().signal);
   return { records, operations, poll };
 }
 
@@ -58,7 +57,7 @@ test('a commit is deployed by one operation, wherever the daemon dies', async ()
 
 test('a target that is taken down during the fetch stays down', async () => {
   const { records, operations, poll } = worldOf();
-  const head: PollMeans['head'] = () => {
+  const head: PollDeps['head'] = () => {
     records.set('target', { ...blankTarget('web', 'here'), down: {} });
     return Promise.resolve(ok('new'));
   };

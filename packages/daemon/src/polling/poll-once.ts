@@ -3,7 +3,7 @@ import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refu
 import type { Binding } from '@idunn/release';
 import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT } from './record.ts';
 
-export interface PollMeans {
+export interface PollDeps {
   readonly store: Pick<RecordStore, 'get' | 'commit'>;
   readonly ids: Ids;
   readonly clock: Clock;
@@ -16,40 +16,40 @@ export interface PollMeans {
 export type Polled = { readonly head: string } | 'paused' | 'busy';
 
 /** Asks the origin once, and deploys its head if that is a commit which was never tried. */
-export async function pollOnce(means: PollMeans, binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>> {
+export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>> {
   const { target, source } = binding;
-  const before = await standingOf(means, target);
+  const before = await standingOf(deps, target);
   if (typeof before === 'string') return ok(before);
-  const head = await means.head(binding, signal);
+  const head = await deps.head(binding, signal);
   if (!head.ok) return head;
   // The fetch took time, in which somebody may have deployed, rolled back or taken the target down.
-  const standing = await standingOf(means, target);
+  const standing = await standingOf(deps, target);
   if (typeof standing === 'string') return ok(standing);
   const commit = head.value;
-  const held = await means.store.get(keyOfPoll(target));
+  const held = await deps.store.get(keyOfPoll(target));
   const { seen, intent }: Pick<PollRecord, 'seen' | 'intent'> =
     held === null ? { seen: [], intent: null } : pollSchema.parse(held.value);
   if (seen.includes(commit)) return ok({ head: commit });
 
   if (!standing.served.includes(commit)) {
-    const operationId = intent?.commit === commit ? intent.operationId : risingId(means.ids, means.clock, 'op');
+    const operationId = intent?.commit === commit ? intent.operationId : risingId(deps.ids, deps.clock, 'op');
     if (operationId !== intent?.operationId) {
-      const intended = await keep(means, target, { seen, intent: { commit, operationId } });
+      const intended = await keep(deps, target, { seen, intent: { commit, operationId } });
       if (!intended.ok) return intended;
     }
     const by = { actor: 'poll', tenant: 'local', reason: `a new commit on ${source.ref}` };
     const asked = { kind: 'up', target, ref: commit, operationId, ifGeneration: standing.generation } as const;
-    const taken = await means.submit({ ...asked, ...by }, signal);
+    const taken = await deps.submit({ ...asked, ...by }, signal);
     if (!taken.ok && taken.refusal.code === 'intake-uncertain') return ok('busy');
     // Without its receipt, the command may have run long ago.
     if (!taken.ok && taken.refusal.code !== 'operation-unknown') return taken;
   }
-  const kept = await keep(means, target, { seen: [commit, ...seen].slice(0, SEEN_LIMIT), intent: null });
+  const kept = await keep(deps, target, { seen: [commit, ...seen].slice(0, SEEN_LIMIT), intent: null });
   return kept.ok ? ok({ head: commit }) : kept;
 }
 
 async function standingOf(
-  { store }: PollMeans,
+  { store }: PollDeps,
   target: string,
 ): Promise<{ readonly generation: number; readonly served: readonly string[] } | 'paused' | 'busy'> {
   const held = await store.get(keyOf('target', target));
@@ -63,7 +63,7 @@ async function standingOf(
 }
 
 async function keep(
-  { store }: PollMeans,
+  { store }: PollDeps,
   target: string,
   what: Pick<PollRecord, 'seen' | 'intent'>,
 ): Promise<Outcome<'kept'>> {

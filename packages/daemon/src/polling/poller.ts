@@ -12,7 +12,7 @@ const LANES = 4;
 
 export type PollStatus = DeepReadonly<NonNullable<TargetStatus['poll']>>;
 
-export interface PollerMeans {
+export interface PollerDeps {
   /** As the file was last read. */
   known(target: string): Binding | undefined;
   /** As the file is now; `null`: there is none. Refused while it has faults. */
@@ -33,14 +33,14 @@ interface Watched {
 
 /** Polls the targets whose bindings have `source.poll`. Without any it has no timer. */
 export class Poller {
-  readonly #means: PollerMeans;
+  readonly #deps: PollerDeps;
   readonly #watched = new Map<string, Watched>();
   readonly #inLane = createLanes();
   readonly #stop = new AbortController();
   readonly #running = new Set<Promise<void>>();
 
-  constructor(means: PollerMeans) {
-    this.#means = means;
+  constructor(deps: PollerDeps) {
+    this.#deps = deps;
   }
 
   statusOf(target: string): PollStatus | undefined {
@@ -49,7 +49,7 @@ export class Poller {
 
   /** Polls a target at once, if its binding asks for polling. */
   look(target: string): void {
-    const source = this.#means.known(target)?.source;
+    const source = this.#deps.known(target)?.source;
     const known = this.#watched.get(target);
     if (known === undefined && source?.poll !== undefined) {
       const status = { ref: source.ref, everyMs: source.poll, state: 'starting', head: null, checkedAt: null } as const;
@@ -68,7 +68,7 @@ export class Poller {
   #pollIn(delayMs: number, target: string, watched: Watched): void {
     watched.withdraw?.();
     if (this.#stop.signal.aborted) return;
-    watched.withdraw = this.#means.timers.after(delayMs, () => {
+    watched.withdraw = this.#deps.timers.after(delayMs, () => {
       watched.withdraw = null;
       const running = this.#inLane(watched.lane, () => this.#poll(target, watched));
       this.#running.add(running);
@@ -83,8 +83,8 @@ export class Poller {
     );
     if (polled === null) return void this.#watched.delete(target);
     const { refusal: _, ...status } = watched.status;
-    const checkedAt = new Date(this.#means.clock.wallMs()).toISOString();
-    if (!polled.ok && watched.failures === 0) this.#means.log(target, polled.refusal.reason);
+    const checkedAt = new Date(this.#deps.clock.wallMs()).toISOString();
+    if (!polled.ok && watched.failures === 0) this.#deps.log(target, polled.refusal.reason);
     watched.failures = polled.ok ? 0 : watched.failures + 1;
     if (!polled.ok) watched.status = { ...status, state: 'failing', checkedAt, refusal: polled.refusal };
     else if (typeof polled.value === 'string') watched.status = { ...status, state: polled.value };
@@ -95,14 +95,14 @@ export class Poller {
 
   /** `null`: the binding asks for no polling any more. */
   async #attempt(target: string, watched: Watched): Promise<Outcome<Polled> | null> {
-    const read = await this.#means.read(target);
+    const read = await this.#deps.read(target);
     if (!read.ok) return read;
     const binding = read.value;
     if (binding?.source.poll === undefined) return null;
     watched.status = { ...watched.status, ref: binding.source.ref, everyMs: binding.source.poll };
     const late = new AbortController();
-    const withdraw = this.#means.timers.after(FETCH_LIMIT_MS, () => late.abort());
-    const polled = await this.#means.poll(binding, AbortSignal.any([late.signal, this.#stop.signal])).finally(withdraw);
+    const withdraw = this.#deps.timers.after(FETCH_LIMIT_MS, () => late.abort());
+    const polled = await this.#deps.poll(binding, AbortSignal.any([late.signal, this.#stop.signal])).finally(withdraw);
     if (polled.ok || !late.signal.aborted) return polled;
     return refused(refusal('source-unreachable', `${binding.source.origin} did not answer within a minute.`));
   }

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { act } from './actions.ts';
 import { createRegionKey, writeCredentials, writeRegionKey } from './key.ts';
-import type { MembershipSlot, RegionMeans } from './membership.ts';
+import type { MembershipSlot, RegionDeps } from './membership.ts';
 
 const FLEET = 'schema = "idunn.fleet/v1"\nid = "main"\n';
 const nothing = async (): Promise<void> => undefined;
@@ -25,7 +25,7 @@ async function member(directory: string) {
   };
   async function leave(read: () => Promise<void> = nothing) {
     const isMember = (await readFile(file, 'utf8')).includes('[region]');
-    const ground = {
+    const context = {
       directories: { state: directory },
       fleet: { directory, read, last: { fleet: isMember ? { region: {} } : {} } },
       store: { list: async () => [], commit: async () => ({ kind: 'committed' }) },
@@ -38,7 +38,7 @@ async function member(directory: string) {
       close: nothing,
     };
     const left = await act(
-      { ground, emit: nothing } as unknown as RegionMeans,
+      { context, emit: nothing } as unknown as RegionDeps,
       slot as unknown as MembershipSlot,
       { action: 'leave', machine: null },
       { actor: 'operator', tenant: 'local' },

@@ -6,14 +6,14 @@ import { backUpMoment } from './backup-at.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { forgetRegionKeys, noteLeft, readLeft } from './key.ts';
-import type { MembershipSlot, RegionMeans, RegionMembership } from './membership.ts';
+import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
 import { withoutSection } from './section.ts';
 import { LAST_COPY_MS } from './site.ts';
 
 /** One action of a command. What changes anything is entered in this machine's history. */
 export async function act(
-  means: RegionMeans,
+  deps: RegionDeps,
   slot: MembershipSlot,
   request: RegionRequest,
   by: Requester,
@@ -25,7 +25,7 @@ export async function act(
     body: RegionNews['body'],
     outcome: Outcome<T>,
   ): Promise<Outcome<T>> => {
-    if (outcome.ok) await tell(means, { kind: `region.${kind}`, subject, body }, by);
+    if (outcome.ok) await tell(deps, { kind: `region.${kind}`, subject, body }, by);
     return outcome;
   };
   const done = (subject: string | null, outcome: Outcome<unknown>): Outcome<RegionDone> =>
@@ -34,7 +34,7 @@ export async function act(
   if (request.action === 'init' || request.action === 'join') {
     return slot.inTurn(async () => {
       const wasMember = slot.membership().ok;
-      const entered = await enter(means.ground, request);
+      const entered = await enter(deps.context, request);
       if (!entered.ok || wasMember) return entered;
       await told('joined', WHOLE_FLEET, { name: entered.value.name, machine: entered.value.machine }, entered);
       await slot.open();
@@ -45,14 +45,14 @@ export async function act(
   }
   const open = slot.membership();
   if (!open.ok && request.action === 'leave') {
-    const machine = await slot.inTurn(() => finishLeave(means, request.machine));
+    const machine = await slot.inTurn(() => finishLeave(deps, request.machine));
     if (machine !== null) return done(machine, await told('left', WHOLE_FLEET, { machine }, ok(null)));
   }
   if (!open.ok) return request.action === 'begin-update' ? done(null, ok(null)) : open;
   const { region, settings } = open.value;
   switch (request.action) {
     case 'code': {
-      const code = await invite(means.ground, means.ground.fleet.last.fleet.region ?? settings);
+      const code = await invite(deps.context, deps.context.fleet.last.fleet.region ?? settings);
       if (!code.ok) return code;
       return told(
         'code-shown',
@@ -92,7 +92,7 @@ export async function act(
     case 'leave': {
       const machine = request.machine ?? settings.machine;
       const left = await (machine === settings.machine
-        ? slot.inTurn(() => leave(means, slot, open.value))
+        ? slot.inTurn(() => leave(deps, slot, open.value))
         : region.leave(machine));
       return done(machine, await told('left', WHOLE_FLEET, { machine }, left));
     }
@@ -115,7 +115,7 @@ export async function act(
       if (home !== undefined && home !== settings.machine) {
         return refused(refusal('service-elsewhere', `${moment.service} runs on ${home}.`));
       }
-      return backUpMoment({ ground: means.ground, backup: means.drivers.backup, bucket, copies }, moment, by, signal);
+      return backUpMoment({ context: deps.context, backup: deps.drivers.backup, bucket, copies }, moment, by, signal);
     }
     case 'begin-update':
       return done(settings.machine, await told('update-begun', WHOLE_FLEET, {}, await region.beginUpdate()));
@@ -130,11 +130,11 @@ function planned(moves: Outcome<readonly PlannedMove[]>): Outcome<RegionMoves> {
 
 /** While `[region]` stands the command can be repeated, so only the keys, which a repeat needs, go after it. */
 async function leave(
-  { ground }: RegionMeans,
+  { context }: RegionDeps,
   slot: MembershipSlot,
   membership: RegionMembership,
 ): Promise<Outcome<unknown>> {
-  const { store, fleet, directories } = ground;
+  const { store, fleet, directories } = context;
   const change = await changeFleetFile(fleet.directory, withoutSection);
   if (!change.ok) return change;
   const left = await membership.region.leave(membership.settings.machine);
@@ -161,9 +161,9 @@ async function leave(
 }
 
 /** Deletes the keys of a leave that died after it had written fleet.toml. Answers the name that has left. */
-async function finishLeave({ ground }: RegionMeans, asked: string | null): Promise<string | null> {
-  const { state } = ground.directories;
-  const machine = ground.fleet.last.fleet.region === undefined ? await readLeft(state) : null;
+async function finishLeave({ context }: RegionDeps, asked: string | null): Promise<string | null> {
+  const { state } = context.directories;
+  const machine = context.fleet.last.fleet.region === undefined ? await readLeft(state) : null;
   if (machine === null || (asked ?? machine) !== machine) return null;
   await forgetRegionKeys(state);
   return machine;

@@ -15,13 +15,13 @@ import { backUpMoment } from './backup-at.ts';
 test('a moment becomes a backup that names the release and the schema of its time', { skip: NO_MINIO }, async (t) => {
   const bucket = await (await startMinio(t)).bucket();
   const home = await new PackageMachines(t, bucket).addHome('web1');
-  const { ground, packages } = home;
+  const { context, packages } = home;
   const { release } = must(await packages.store('shop', await home.seal(1)));
   const { plan } = must(await packages.local('shop', release));
   const record = { ...SAMPLE_TARGET, target: 'shop', admitted: { ...SAMPLE_TARGET.admitted, ...(await home.seal(2)) } };
   const next = record as unknown as RecordValue;
-  await ground.store.commit({ mutations: [{ key: keyOf('target', 'shop'), expect: 'absent', next }] });
-  const scratch = join(ground.directories.state, 'copies');
+  await context.store.commit({ mutations: [{ key: keyOf('target', 'shop'), expect: 'absent', next }] });
+  const scratch = join(context.directories.state, 'copies');
   const lease = createSqliteLease();
   t.after(() => lease.close());
   const backup = createBackupDriver({
@@ -39,7 +39,7 @@ test('a moment becomes a backup that names the release and the schema of its tim
   };
   const at = (atMs: number) =>
     backUpMoment(
-      { ground, backup, bucket, copies: { restoreAt } },
+      { context, backup, bucket, copies: { restoreAt } },
       { service: 'shop', atMs },
       { actor: 'ada', tenant: 'local' },
       t.signal,

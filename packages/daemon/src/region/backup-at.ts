@@ -8,13 +8,13 @@ import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
 import { backupDirectory, backupSettings } from '../backups/settings.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { servedLast } from '../verify/dossier.ts';
 import { required } from './packages/context.ts';
 import { openManifest, PACKAGE_KEYS } from './packages/manifest.ts';
 
-export interface MomentMeans {
-  readonly ground: Ground;
+export interface MomentDeps {
+  readonly context: DaemonContext;
   readonly backup: Pick<BackupDriver, 'scratch'>;
   readonly bucket: BlobBucket;
   readonly copies: Pick<CopiesDriver, 'restoreAt'>;
@@ -22,18 +22,18 @@ export interface MomentMeans {
 
 /** Writes the bucket's copy of a service, as of a moment, into a backup file, for an ordinary restore. */
 export async function backUpMoment(
-  { ground, backup, bucket, copies }: MomentMeans,
+  { context, backup, bucket, copies }: MomentDeps,
   { service, atMs }: { readonly service: string; readonly atMs: number },
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<RegionBackup>> {
-  const { clock, ids } = ground.machine;
+  const { clock, ids } = context.machine;
   const takenAt = new Date(atMs).toISOString();
   if (atMs > clock.wallMs()) {
     const remedy = 'Name a time in the past. One without a zone is read in the zone of this terminal.';
     return refused(refusal('request-invalid', `${takenAt} has not come yet.`, { remedy }));
   }
-  const plan = (await servedLast(ground.store, service))?.plan;
+  const plan = (await servedLast(context.store, service))?.plan;
   if (plan?.region === undefined || plan.state === null) {
     const remedy = `Restore it from a backup: idunn restore ${service} --from FILE`;
     return refused(refusal('copy-missing', `No state of ${service} is copied to the region’s bucket.`, { remedy }));
@@ -76,8 +76,8 @@ export async function backUpMoment(
     return ok({ schema, ...about, ...origin, ...content, stateSchema: (written ?? state).schema });
   }
 
-  const binding = ground.fleet.last.fleet.bindings.get(service)?.binding;
-  const directory = await backupDirectory(backupSettings(ground.directories, service, binding));
+  const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
+  const directory = await backupDirectory(backupSettings(context.directories, service, binding));
   const file = join(directory, fileNameOf(about).replace('_manual.', '_bucket.'));
   const made = await assembleBackup(
     backup.scratch,
@@ -92,7 +92,7 @@ export async function backUpMoment(
     atMs: clock.wallMs(),
     body: { file, bytes, digest: manifest.digest },
   };
-  await ground.store.commit({ mutations: [], history: [askedEntry(by, taken)] });
+  await context.store.commit({ mutations: [], history: [askedEntry(by, taken)] });
   return ok({ schema: 'idunn.region-backup/v1', service, at: takenAt, file, bytes, stores });
 }
 

@@ -9,7 +9,7 @@ import { createRegion, type Region, type RegionView, type Services } from '@idun
 import type { RegionSettings } from '@idunn/release';
 import { readRegionKey, routerKey } from './key.ts';
 import { optionsOf, thisMachine } from './machine.ts';
-import type { RegionMeans, RegionMembership } from './membership.ts';
+import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
 import { createPackages, type PackageService } from './packages.ts';
 import type { RegionPackages } from './packages-port.ts';
@@ -23,20 +23,20 @@ const WRITTEN_WITHIN_MS = 10_000;
 const LOOK_MS = 50;
 
 /** Puts this machine's part in a region together. It reads files of this machine, and asks no bucket. */
-export async function composeRegion(means: RegionMeans, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
-  const { ground, drivers, engine } = means;
-  const { clock, timers, ids } = ground.machine;
-  const { state, runtime } = ground.directories;
+export async function composeRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
+  const { context, drivers, engine } = deps;
+  const { clock, timers, ids } = context.machine;
+  const { state, runtime } = context.directories;
   const key = await readRegionKey(state);
   if (!key.ok) return key;
-  const self = await applicantOf(ground, settings);
+  const self = await applicantOf(context, settings);
   if (!self.ok) return self;
-  const made = await createBucket(bucketSettings(ground, settings));
+  const made = await createBucket(bucketSettings(context, settings));
   if (!made.ok) return made;
   const bucket = made.value;
 
   const packages: PackageService = createPackages({
-    ground,
+    context,
     drivers,
     bucket,
     members: () => region.members(),
@@ -75,10 +75,10 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     },
     isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
     files: createFileCopies({ clock, timers, bucket }),
-    warn: (text) => ground.log.warn({ part: 'region' }, text),
+    warn: (text) => context.log.warn({ part: 'region' }, text),
     alarm(service, problem) {
       own.alarm(service, problem);
-      void tell(means, {
+      void tell(deps, {
         kind: 'region.alarm',
         subject: service,
         body: { refusal: problem.code, detail: problem.reason },
@@ -94,8 +94,8 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept));
     return recorded.ok ? installed : recorded;
   };
-  const { store } = ground;
-  const machine = thisMachine(means, () => region.claims());
+  const { store } = context;
+  const machine = thisMachine(deps, () => region.claims());
   const region: Region = createRegion(
     {
       clock,
@@ -109,7 +109,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
       traffic,
       machine,
     },
-    optionsOf(ground, self.value),
+    optionsOf(context, self.value),
   );
 
   const stopCleanUp = startCleanUp({
@@ -118,7 +118,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     bucket,
     keepMs: settings.keepMs,
     claims: () => region.claims().filter(({ home }) => home?.member === settings.machine),
-    onFault: (because) => ground.log.warn({ part: 'region', because }, 'the bucket was not cleaned up'),
+    onFault: (because) => context.log.warn({ part: 'region', because }, 'the bucket was not cleaned up'),
   });
 
   const answerOf = (view: RegionView): DeepReadonly<RegionAnswer> => ({
@@ -138,8 +138,8 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
   });
   region.subscribe((event) => {
     // `[region.end]` counts from when it is written.
-    if (event.event === 'machine-silent') void ground.fleet.read();
-    void tell(means, newsOf(event));
+    if (event.event === 'machine-silent') void context.fleet.read();
+    void tell(deps, newsOf(event));
   });
 
   /** Services that are down here, of which the others still believe that they run, and would start them. */
@@ -190,7 +190,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     async end() {
       await until(() => untold().length === 0);
       if (untold().length > 0) {
-        ground.log.warn({ part: 'region', services: untold() }, 'the bucket does not know that these are down');
+        context.log.warn({ part: 'region', services: untold() }, 'the bucket does not know that these are down');
       }
       await region.stop();
       await copies.end(LAST_COPY_MS);

@@ -3,7 +3,7 @@ import type { DoctorCheck } from '@idunn/client';
 import { bucketPolicy, RACE_AT_START } from '@idunn/drivers/s3';
 import type { Refusal } from '@idunn/kernel';
 import type { Fleet, RegionSettings } from '@idunn/release';
-import type { RegionMeans, RegionMembership } from './membership.ts';
+import type { RegionDeps, RegionMembership } from './membership.ts';
 
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });
 const note = (check: string, detail: string, remedy: string): DoctorCheck => ({
@@ -21,10 +21,10 @@ const bad = (check: string, { reason, remedy }: Pick<Refusal, 'reason' | 'remedy
 
 /** Tries the bucket and the way to every other router. */
 export async function regionChecks(
-  { ground }: RegionMeans,
+  { context }: RegionDeps,
   membership: RegionMembership,
 ): Promise<readonly DoctorCheck[]> {
-  const { fleet } = await ground.fleet.read();
+  const { fleet } = await context.fleet.read();
   const written = fleet.region;
   const [bucket, routers] = await Promise.all([bucketCheck(membership), routerChecks(membership)]);
   return [

@@ -14,7 +14,7 @@ import {
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { codeOf, readCode } from './code.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import {
@@ -41,9 +41,9 @@ interface Wish extends Pick<BucketSettings, 'url' | 'credentials'> {
  * Makes this machine a member, and writes `[region]`. Everything is tested before anything is written. A repeat
  * finishes it from any step: the keys come first, then the member's record, and fleet.toml last.
  */
-export async function enter(ground: Ground, request: Entering): Promise<Outcome<RegionJoined>> {
-  const { fleet } = await ground.fleet.read();
-  const { state } = ground.directories;
+export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
+  const { fleet } = await context.fleet.read();
+  const { state } = context.directories;
   const wish = wishOf(request, fleet.id, fleet.region);
   if (!wish.ok) return wish;
   const { name, url, credentials } = wish.value;
@@ -53,7 +53,7 @@ export async function enter(ground: Ground, request: Entering): Promise<Outcome<
   if (address === null) return badAddress(`${request.address} is no IP address of a private network.`);
   const file =
     credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
-  const change = await changeFleetFile(ground.fleet.directory, (text) =>
+  const change = await changeFleetFile(context.fleet.directory, (text) =>
     withSection(text, {
       name,
       machine: request.machine ?? fleet.region?.machine ?? nameOfHost(),
@@ -69,10 +69,10 @@ export async function enter(ground: Ground, request: Entering): Promise<Outcome<
   const settings = regionSettings(change.value.fleet.region);
   const fits = fleet.region === undefined ? await canListen(address) : isSameMember(fleet.region, settings);
   if (!fits.ok) return fits;
-  const self = await applicantOf(ground, settings);
+  const self = await applicantOf(context, settings);
   if (!self.ok) return self;
 
-  const bucket = await createBucket({ ...bucketSettings(ground, settings), credentials });
+  const bucket = await createBucket({ ...bucketSettings(context, settings), credentials });
   if (!bucket.ok) return bucket;
   using held = new DisposableStack();
   held.defer(() => bucket.value.close());
@@ -81,7 +81,7 @@ export async function enter(ground: Ground, request: Entering): Promise<Outcome<
   const kept = await keepKeys(state, wish.value, fleet.region !== undefined);
   if (!kept.ok) return kept;
   await forgetLeft(state);
-  const ports = { ...ground.machine, bucket: bucket.value };
+  const ports = { ...context.machine, bucket: bucket.value };
   const isFounding = request.action === 'init' && fleet.region === undefined;
   const member = await (isFounding ? foundRegion(ports, name, self.value) : joinRegion(ports, self.value));
   // A section that was written by hand names a region that may not exist yet.
@@ -90,17 +90,17 @@ export async function enter(ground: Ground, request: Entering): Promise<Outcome<
   if (!joined.ok) return joined;
   const written = await change.value.write();
   if (!written.ok) return written;
-  await ground.fleet.read();
-  const code = request.action === 'init' ? await invite(ground, settings) : ok(null);
+  await context.fleet.read();
+  const code = request.action === 'init' ? await invite(context, settings) : ok(null);
   if (!code.ok) return code;
   const where = { name, machine: settings.machine, address, bucket: url, file: change.value.file };
   return ok({ schema: 'idunn.region-joined/v1', ...where, tested: tested.value, code: code.value });
 }
 
 /** The code by which another machine joins. */
-export async function invite(ground: Ground, settings: RegionSettings): Promise<Outcome<string>> {
+export async function invite(context: DaemonContext, settings: RegionSettings): Promise<Outcome<string>> {
   const { name, bucket, credentials } = settings;
-  const key = await readRegionKey(ground.directories.state);
+  const key = await readRegionKey(context.directories.state);
   if (!key.ok) return key;
   const read = credentials === 'instance-role' ? ok(credentials) : await readCredentialsFile(credentials.file);
   if (!read.ok) return read;

@@ -103,25 +103,25 @@ for (const release of GOLDEN_RELEASES) {
 
   test(`a bucket of ${release} gives a member the new region key, the secret and the signed build`, async (t) => {
     const machines = new PackageMachines(t, bucket);
-    const { ground, site: fresh } = await machines.add('spare');
+    const { context, options: fresh } = await machines.add('spare');
     machines.members = await recordsOf(KEYS.members, memberSchema);
     // The region's key is sealed to the members' own keys, so this machine takes that of web1.
     const state = join(goldenDirectory(t, goldenFile(release, 'fleet-backup.tar.gz')), 'state/idunn');
-    const authority = given(await openKeyring(state, ground.machine.clock).authority());
-    const site = { ...fresh, ground: { ...ground, authority } };
+    const authority = given(await openKeyring(state, context.machine.clock).authority());
+    const options = { ...fresh, context: { ...context, authority } };
 
-    const manifest = given(await fetchManifest(site, 'notes', (await claimOfNotes()).release));
+    const manifest = given(await fetchManifest(options, 'notes', (await claimOfNotes()).release));
     const { signer, isRoot, fleetRoot, binding, plan, build, provenance } = manifest;
     assert.deepEqual([signer, isRoot, fleetRoot], [authority.record.publicKey, true, '/etc/idunn']);
     assert.match(binding, /^state.root = "\/srv\/notes"$/m);
-    given(await importSecrets(site, 'notes'));
-    assert.equal(String(given(await ground.secrets.read('notes', 'TOKEN'))), 'open sesame');
+    given(await importSecrets(options, 'notes'));
+    assert.equal(String(given(await context.secrets.read('notes', 'TOKEN'))), 'open sesame');
 
     const archive = mustSee(await bucket.download(PACKAGE_KEYS.build('notes', build)));
-    const mover = await site.drivers.mover();
+    const mover = await options.drivers.mover();
     const sealed = given(await mover.seal(plan, { build, provenance, archive }, async () => undefined));
     assert.deepEqual([sealed.build, sealed.revision], [build, GOLDEN_APP.commit]);
-    const installed = releaseDirectory(ground.directories.releases, sealed.release);
+    const installed = releaseDirectory(context.directories.releases, sealed.release);
     assert.deepEqual(digestsIn(join(installed, 'app')), GOLDEN_APP.files);
   });
 }

@@ -3,14 +3,14 @@ import { createStops, WHOLE_FLEET } from '@idunn/authority';
 import { awsEc2End, programEnd, programScale } from '@idunn/drivers/machine-end';
 import type { Applicant, Claim, RegionOptions, ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import type { RegionMeans } from './membership.ts';
+import type { RegionDeps } from './membership.ts';
 import { lacking } from './packages.ts';
 import { metadataOf } from './site.ts';
 
-export function thisMachine({ ground }: RegionMeans, claims: () => readonly Claim[]): ThisMachine {
-  const { fleet, store, directories, machine } = ground;
+export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[]): ThisMachine {
+  const { fleet, store, directories, machine } = context;
   const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
   return {
     async offer(asked) {
@@ -37,15 +37,15 @@ export function thisMachine({ ground }: RegionMeans, claims: () => readonly Clai
 }
 
 /** Each is read from fleet.toml as it was last read, so none needs a new daemon. */
-export function optionsOf(ground: Ground, self: Applicant): RegionOptions {
-  const settings = () => ground.fleet.last.fleet.region;
+export function optionsOf(context: DaemonContext, self: Applicant): RegionOptions {
+  const settings = () => context.fleet.last.fleet.region;
   return {
     self,
     get end() {
       const end = settings()?.end ?? null;
       if (end === null) return undefined;
       return {
-        driver: end.driver === 'program' ? programEnd(end.command) : awsEc2End(metadataOf(ground)),
+        driver: end.driver === 'program' ? programEnd(end.command) : awsEc2End(metadataOf(context)),
         afterMs: end.afterMs,
         ...(end.driver === 'program' ? { pauseMs: end.pauseMs } : {}),
       };

@@ -5,13 +5,13 @@ import type { S3Bucket } from '@idunn/drivers/s3';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { PackageService } from './packages.ts';
 import type { RegionTraffic } from './traffic.ts';
 
-export interface RegionMeans {
-  readonly ground: Ground;
+export interface RegionDeps {
+  readonly context: DaemonContext;
   readonly drivers: Drivers;
   readonly engine: EngineApi;
   readonly emit: (event: DeepReadonly<RegionEventAnswer>) => void;

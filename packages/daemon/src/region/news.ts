@@ -1,7 +1,7 @@
 import { askedEntry, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { Json } from '@idunn/kernel';
 import type { RegionEvent } from '@idunn/region';
-import type { RegionMeans } from './membership.ts';
+import type { RegionDeps } from './membership.ts';
 
 export interface RegionNews {
   readonly kind: string;
@@ -16,13 +16,13 @@ export function newsOf({ event, ...body }: RegionEvent): RegionNews {
 }
 
 /** Enters what has happened in the history, and sends it as an event. It has happened whether that works or not. */
-export async function tell({ ground, emit }: RegionMeans, news: RegionNews, by: Requester = IDUNN): Promise<void> {
-  const atMs = ground.machine.clock.wallMs();
+export async function tell({ context, emit }: RegionDeps, news: RegionNews, by: Requester = IDUNN): Promise<void> {
+  const atMs = context.machine.clock.wallMs();
   const entry = askedEntry(by, { ...news, atMs });
   const { kind, subject: target, body } = entry;
-  ground.log.info({ part: 'region', target, body }, kind);
+  context.log.info({ part: 'region', target, body }, kind);
   emit({ event: 'region', at: new Date(atMs).toISOString(), target, transaction: null, kind, body });
-  await ground.store
+  await context.store
     .commit({ mutations: [], history: [entry] })
-    .catch((err: unknown) => ground.log.error({ err }, `${kind} is not in the history`));
+    .catch((err: unknown) => context.log.error({ err }, `${kind} is not in the history`));
 }

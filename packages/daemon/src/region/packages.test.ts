@@ -23,8 +23,8 @@ const SECRETS = { token: 'from-the-store', password: 'from-a-file', vaulted: 'fr
 
 const refusalOf = (outcome: Outcome<unknown>): Refusal => (outcome.ok ? assert.fail('not refused') : outcome.refusal);
 const bindingOf = ({ fleet }: PackageMachine): string => join(fleet, 'bindings', 'shop.toml');
-const releasesOf = ({ ground }: PackageMachine) =>
-  readdirSync(ground.directories.releases).filter((name) => name !== 'plans');
+const releasesOf = ({ context }: PackageMachine) =>
+  readdirSync(context.directories.releases).filter((name) => name !== 'plans');
 const keysIn = async (bucket: BlobBucket, prefix: string) => mustSee(await bucket.list(prefix)).map(({ key }) => key);
 
 /** web1 is the home of shop and has stored its package; web2 knows nothing of it. */
@@ -48,10 +48,10 @@ test('another machine seals the same bytes under the plan that it would have mad
   assert.equal(local.build, must(await web1.release.installed(sealed.release)).build);
   assert.equal(plan.state?.root, join(web2.fleet, 'data', 'shop'));
   assert.ok(existsSync(plan.state.root));
-  const directory = releaseDirectory(web2.ground.directories.releases, local.release);
+  const directory = releaseDirectory(web2.context.directories.releases, local.release);
   assert.deepEqual(readFileSync(join(directory, 'app/deep/with space/large')), LARGE);
   assert.equal(readlinkSync(join(directory, 'app/link')), 'main.sh');
-  const keys = [web2.ground.authority.record];
+  const keys = [web2.context.authority.record];
   const checks = await auditInThread({ directory, release: local.release, plan, keys, sealedAtMs: Date.now() }, signal);
   assert.deepEqual(
     checks.filter(({ verdict }) => verdict !== 'ok'),
@@ -73,7 +73,7 @@ test('another machine seals the same bytes under the plan that it would have mad
 test('a repeat needs no bucket, also in a new daemon, and a new package does', options, async (t) => {
   const { bucket, web1, web2, sealed, release } = await region(t);
   must(await web2.packages.install('shop', release));
-  const [home, other] = [web1, web2].map(({ site }) => createPackages({ ...site, bucket: away(bucket) }));
+  const [home, other] = [web1, web2].map(({ options }) => createPackages({ ...options, bucket: away(bucket) }));
   assert.ok(home !== undefined && other !== undefined);
   assert.equal(must(await home.store('shop', sealed)).release, release);
   assert.equal(must(await home.local('shop', release)).release.release, sealed.release);
@@ -85,7 +85,7 @@ test('a repeat needs no bucket, also in a new daemon, and a new package does', o
 });
 
 /** Dies after the `count`th call to anything that has an effect. */
-function dying({ site }: PackageMachine, count: number) {
+function dying({ options }: PackageMachine, count: number) {
   let left = count;
   const step = <T>(answer: T): T => (--left === 0 ? assert.fail('died') : answer);
   const mortal = <T extends object>(port: T): T =>
@@ -97,10 +97,10 @@ function dying({ site }: PackageMachine, count: number) {
         return async (...words: unknown[]) => step(await member.apply(target, words.map(inner)));
       },
     });
-  const { ground, drivers, bucket } = site;
+  const { context, drivers, bucket } = options;
   const mover = async () => mortal(await drivers.mover());
-  const own = { ...ground, fleet: mortal(ground.fleet), secrets: mortal(ground.secrets) };
-  return createPackages({ ...site, ground: own, bucket: mortal(bucket), drivers: { ...drivers, mover } });
+  const own = { ...context, fleet: mortal(context.fleet), secrets: mortal(context.secrets) };
+  return createPackages({ ...options, context: own, bucket: mortal(bucket), drivers: { ...drivers, mover } });
 }
 
 test('a death after any step of storing or installing is mended by a repeat', options, async (t) => {
@@ -119,7 +119,7 @@ test('a death after any step of storing or installing is mended by a repeat', op
     assert.deepEqual(await machine.secrets(), SECRETS);
     assert.equal(readFileSync(bindingOf(machine), 'utf8'), bindingFor(machine.fleet));
     assert.equal(releasesOf(machine).length, 1);
-    assert.deepEqual(readdirSync(join(machine.ground.directories.cache, 'arriving')), []);
+    assert.deepEqual(readdirSync(join(machine.context.directories.cache, 'arriving')), []);
   }
   assert.ok(stores > 5 && installs > 8, `${stores} and ${installs} steps`);
 });
@@ -202,7 +202,7 @@ test('a binding follows its packages, unless a person has edited it', options, a
 test('the newest values of secrets go with the service, there and back', options, async (t) => {
   const { bucket, machines, web1, web2, release } = await region(t);
   put(join(web2.fleet, 'password'), 'stale');
-  await setToken(web1.ground, 'second');
+  await setToken(web1.context, 'second');
   await web1.packages.refresh();
   assert.doesNotMatch(
     Buffer.from(String(mustSee(await bucket.get('secrets/shop')).bytes), 'base64').toString(),
@@ -212,7 +212,7 @@ test('the newest values of secrets go with the service, there and back', options
   must(await web2.packages.install('shop', release));
   assert.deepEqual(await web2.secrets(), { ...SECRETS, token: 'second' });
 
-  await setToken(web2.ground, 'third');
+  await setToken(web2.context, 'third');
   put(join(web2.fleet, 'password'), 'changed on web2');
   must(await web2.packages.install('shop', release));
   const newest = { ...SECRETS, token: 'third', password: 'changed on web2' };
@@ -221,10 +221,10 @@ test('the newest values of secrets go with the service, there and back', options
 
   // The first home has not heard of the move yet.
   const late = createPackages({
-    ...web1.site,
+    ...web1.options,
     claims: () => machines.claims.map((one) => ({ ...one, stamp: 1, home: { member: 'web1', run: 'run' } })),
   });
-  await setToken(web1.ground, 'late');
+  await setToken(web1.context, 'late');
   await late.refresh();
   machines.claim(web1, 3, release);
   must(await web1.packages.install('shop', release));
@@ -235,7 +235,7 @@ test('a removed service that comes up on another machine has the secrets that we
   const { machines, web1, release } = await region(t);
   machines.claim(web1, 1, release, 'removed');
   const web3 = await machines.addHome('web3');
-  await setToken(web3.ground, 'new life');
+  await setToken(web3.context, 'new life');
   put(join(web3.fleet, 'password'), 'of web3');
   machines.claim(web3, 2, must(await web3.packages.store('shop', await web3.seal(2))).release);
   await web3.packages.refresh();
@@ -275,28 +275,28 @@ test('certificates from files reach a member that has no build, and their renewa
 
 test('a certificate by ACME reaches every member, and replaces none that lasts longer', options, async (t) => {
   const { web1, web2 } = await region(t, '[route.tls]\nacme = true');
-  const issue = async ({ fleet, site }: PackageMachine, days: number): Promise<string> => {
+  const issue = async ({ fleet, options }: PackageMachine, days: number): Promise<string> => {
     const pem = makePair(join(fleet, 'chain.pem'), join(fleet, 'key.pem'), days);
-    assert.ok(await site.drivers.acme.take('shop.example.org', pem));
+    assert.ok(await options.drivers.acme.take('shop.example.org', pem));
     for (const { packages } of [web1, web2]) await packages.refresh();
     return pem;
   };
-  assert.equal(await issue(web1, 30), await web2.site.drivers.acme.text('shop.example.org'));
+  assert.equal(await issue(web1, 30), await web2.options.drivers.acme.text('shop.example.org'));
   const longer = await issue(web2, 90);
   await issue(web1, 60);
-  assert.equal(await web2.site.drivers.acme.text('shop.example.org'), longer);
+  assert.equal(await web2.options.drivers.acme.text('shop.example.org'), longer);
 });
 
 test('a new key reaches every member, one that lost its key too, and none that left', options, async (t) => {
   const { machines, web1, web2, release } = await region(t);
   const gone = await machines.add('gone');
   machines.members = machines.members.map((one) => (one.name === 'gone' ? { ...one, wanted: 'left' } : one));
-  rmSync(join(web2.ground.directories.state, 'keys', 'region'));
+  rmSync(join(web2.context.directories.state, 'keys', 'region'));
   assert.equal(refusalOf(await web2.packages.install('shop', release)).code, 'region-key-unusable');
   assert.deepEqual(must(await web2.packages.rekey()).members, ['web1', 'web2']);
   for (const { packages } of [web1, web2, gone]) await packages.refresh();
   const [one, two, old] = await Promise.all(
-    [web1, web2, gone].map(async ({ ground }) => must(await readRegionKey(ground.directories.state))),
+    [web1, web2, gone].map(async ({ context }) => must(await readRegionKey(context.directories.state))),
   );
   assert.deepEqual([one, old], [two, machines.key]);
   assert.notEqual(one, old);
@@ -310,10 +310,10 @@ test('a new key reaches every member, one that lost its key too, and none that l
 
 test('the routers are told of a new key once, when every member has had time to read it', options, async (t) => {
   const { web1 } = await region(t);
-  const { ground } = web1.site;
+  const { context } = web1.options;
   let aheadMs = 0;
-  const clock = { ...ground.machine.clock, wallMs: () => Date.now() + aheadMs };
-  const packages = createPackages({ ...web1.site, ground: { ...ground, machine: { ...ground.machine, clock } } });
+  const clock = { ...context.machine.clock, wallMs: () => Date.now() + aheadMs };
+  const packages = createPackages({ ...web1.options, context: { ...context, machine: { ...context.machine, clock } } });
   const told: string[] = [];
   packages.onRekey((key) => told.push(key));
   await packages.start();
@@ -323,7 +323,7 @@ test('the routers are told of a new key once, when every member has had time to 
   aheadMs = routersFromMs - Date.now();
   await packages.refresh();
   await packages.refresh();
-  assert.deepEqual(told, [must(await readRegionKey(ground.directories.state))]);
+  assert.deepEqual(told, [must(await readRegionKey(context.directories.state))]);
 });
 
 test('packages stay while they are needed, and go after', options, async (t) => {
@@ -339,19 +339,19 @@ test('packages stay while they are needed, and go after', options, async (t) => 
   machines.claim(web1, 1, last);
   for (const { packages } of [web1, web2]) await packages.refresh();
   assert.equal(releasesOf(web2).length, 2);
-  for (const name of releasesOf(web2)) assert.ok(await packagedIn(web2.ground).keeps(`sha256:${name}`));
+  for (const name of releasesOf(web2)) assert.ok(await packagedIn(web2.context).keeps(`sha256:${name}`));
 
   assert.equal((await keysIn(bucket, 'builds/')).length, 4);
-  const { ground } = web1.site;
-  const clock = { ...ground.machine.clock, wallMs: () => Date.now() + 8 * 86_400_000 };
-  must(await cleanBucket({ ...web1.site, ground: { ...ground, machine: { ...ground.machine, clock } } }, 'shop'));
+  const { context } = web1.options;
+  const clock = { ...context.machine.clock, wallMs: () => Date.now() + 8 * 86_400_000 };
+  must(await cleanBucket({ ...web1.options, context: { ...context, machine: { ...context.machine, clock } } }, 'shop'));
   assert.deepEqual([(await keysIn(bucket, 'builds/')).length, (await keysIn(bucket, 'packages/')).length], [2, 4]);
   must(await (await machines.add('web3')).packages.install('shop', last));
 
   machines.claim(web1, 1, last, 'removed');
-  for (const { site } of [web1, web2]) await createPackages(site).refresh();
+  for (const { options } of [web1, web2]) await createPackages(options).refresh();
   assert.deepEqual(
-    [releasesOf(web2), await web2.ground.secrets.list(), await keysIn(bucket, 'secrets/')],
+    [releasesOf(web2), await web2.context.secrets.list(), await keysIn(bucket, 'secrets/')],
     [[], [], []],
   );
   assert.deepEqual([existsSync(bindingOf(web1)), existsSync(bindingOf(web2))], [true, false]);

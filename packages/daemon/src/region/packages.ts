@@ -34,25 +34,25 @@ export interface PackageService extends RegionPackages {
 /** A service that leaves waits this long for its last secrets to be stored. */
 const LAST_SECRETS_MS = 2_000;
 
-export function createPackages(site: PackagesOptions): PackageService {
-  const { ground } = site;
-  const { state } = ground.directories;
-  const { clock, timers } = ground.machine;
+export function createPackages(options: PackagesOptions): PackageService {
+  const { context } = options;
+  const { state } = context.directories;
+  const { clock, timers } = context.machine;
   const lanes = createLanes();
   const inTurn: InTurn = (service, work) => lanes(service, () => orNotKept(work));
-  const keeper = new PackageKeeper(site, inTurn);
+  const keeper = new PackageKeeper(options, inTurn);
 
   /** The secrets that are here will do while the bucket is away (I9). */
   async function takeSecrets(service: string): Promise<Outcome<unknown>> {
     const known = await readCarried(state, service);
-    const isOwn = isHome(site, service) && known?.bundle.stamp === claimOf(site, service)?.stamp;
-    const received = isOwn ? ok(null) : await receiveSecrets(site, service);
-    return received.ok || known !== null ? importSecrets(site, service) : received;
+    const isOwn = isHome(options, service) && known?.bundle.stamp === claimOf(options, service)?.stamp;
+    const received = isOwn ? ok(null) : await receiveSecrets(options, service);
+    return received.ok || known !== null ? importSecrets(options, service) : received;
   }
 
   const local = (service: string, release: Digest): Promise<Outcome<LocalPackage>> =>
     inTurn(service, async () => {
-      const installed = await installPackage(site, service, release);
+      const installed = await installPackage(options, service, release);
       const secrets = installed.ok ? await takeSecrets(service) : installed;
       return secrets.ok ? installed : secrets;
     });
@@ -62,7 +62,7 @@ export function createPackages(site: PackagesOptions): PackageService {
     store: (service, sealed) =>
       inTurn(service, () => {
         keeper.stored(service);
-        return storePackage(site, service, sealed);
+        return storePackage(options, service, sealed);
       }),
     async install(service, release) {
       const installed = await local(service, release);
@@ -75,10 +75,11 @@ export function createPackages(site: PackagesOptions): PackageService {
     routeOf: (service, release) =>
       orNotKept(async () => {
         const kept = await keptManifest(state, service, release);
-        const manifest = kept === null ? await inTurn(service, () => fetchManifest(site, service, release)) : ok(kept);
+        const manifest =
+          kept === null ? await inTurn(service, () => fetchManifest(options, service, release)) : ok(kept);
         if (!manifest.ok) return manifest;
-        const route = rebased(manifest.value.plan.route, manifest.value.fleetRoot, ground.fleet.last.fleet.root);
-        return ok(route && (await packagedIn(ground).route(service, route)));
+        const route = rebased(manifest.value.plan.route, manifest.value.fleetRoot, context.fleet.last.fleet.root);
+        return ok(route && (await packagedIn(context).route(service, route)));
       }),
     start: () => keeper.start(),
     stop: () => keeper.stop(),
@@ -92,7 +93,7 @@ export function createPackages(site: PackagesOptions): PackageService {
     onRekey: keeper.key.onRekey,
     async rekey() {
       // By then every member has listed the bucket.
-      const changed = await inTurn(KEY_CHANGE, () => changeKey(site, clock.wallMs() + LIST_MS + 5_000));
+      const changed = await inTurn(KEY_CHANGE, () => changeKey(options, clock.wallMs() + LIST_MS + 5_000));
       if (changed.ok) await keeper.lookAtAll();
       return changed;
     },

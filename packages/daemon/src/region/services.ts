@@ -2,14 +2,14 @@ import type { Deployable, EngineApi, SealedPlan } from '@idunn/authority';
 import { type Digest, type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
 import type { Services } from '@idunn/region';
 
-export interface ServicesMeans {
+export interface ServicesDeps {
   readonly engine: Pick<EngineApi, 'moves'>;
   /** The plan and the sealed release of an installed package, on this machine. A repeat is quick. */
   readonly sealPackage: (service: string, release: Digest) => Promise<Outcome<SealedPlan>>;
 }
 
 /** This machine's authority, as the region's claims need it. */
-export function createServices({ engine: { moves }, sealPackage }: ServicesMeans): Services {
+export function createServices({ engine: { moves }, sealPackage }: ServicesDeps): Services {
   /** What the next arrival of a service starts without looking at the package again. */
   const prepared = new Map<string, { readonly release: Digest; readonly subject: Deployable }>();
   /** Counts the leaves of each service, so that one also ends an arrival that is still sealing. */

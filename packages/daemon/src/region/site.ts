@@ -4,12 +4,12 @@ import type { BucketSettings } from '@idunn/drivers/s3';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Applicant } from '@idunn/region';
 import type { BucketAccess, RegionSettings } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 
 /** How long copiers that are ended for good may take to store what is left. */
 export const LAST_COPY_MS = 20_000;
 
-type OnMachine = { readonly machine: Pick<Ground['machine'], 'account'> };
+type OnMachine = { readonly machine: Pick<DaemonContext['machine'], 'account'> };
 
 /** AWS's own variable names another metadata service than EC2's. */
 export function metadataOf({ machine }: OnMachine): { readonly metadataUrl?: string } {
@@ -17,13 +17,14 @@ export function metadataOf({ machine }: OnMachine): { readonly metadataUrl?: str
   return metadataUrl === undefined ? {} : { metadataUrl };
 }
 
-export function bucketSettings(ground: OnMachine, { bucket, credentials, caFile }: BucketAccess): BucketSettings {
-  return { url: bucket, credentials, ...(caFile === undefined ? {} : { caFile }), ...metadataOf(ground) };
+export function bucketSettings(context: OnMachine, { bucket, credentials, caFile }: BucketAccess): BucketSettings {
+  return { url: bucket, credentials, ...(caFile === undefined ? {} : { caFile }), ...metadataOf(context) };
 }
 
-export async function applicantOf(ground: Ground, settings: RegionSettings): Promise<Outcome<Applicant>> {
-  const identity = settings.end?.driver === 'aws-ec2' ? await ec2Identity(metadataOf(ground)) : await machineIdentity();
+export async function applicantOf(context: DaemonContext, settings: RegionSettings): Promise<Outcome<Applicant>> {
+  const identity =
+    settings.end?.driver === 'aws-ec2' ? await ec2Identity(metadataOf(context)) : await machineIdentity();
   if (!identity.ok) return identity;
   const { machine: name, address } = settings;
-  return ok({ name, address, key: ground.authority.record.publicKey, identity: identity.value });
+  return ok({ name, address, key: context.authority.record.publicKey, identity: identity.value });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
-import type { RegionMeans } from './membership.ts';
+import type { RegionDeps } from './membership.ts';
 import { RegionSlot } from './slot.ts';
 
 /** Opens the slot of a daemon whose fleet.toml has no `[region]`. `plan`: what shop runs here. */
@@ -15,12 +15,12 @@ async function opened(isRouterInRegion: boolean, plan: object | null) {
     plan: { plan: { schema: 'idunn.plan/v1', ...plan } },
   };
   const store = { get: async ({ kind }: { kind: string }) => (records[kind] ? { value: records[kind] } : null) };
-  const means = {
-    ground: { store, fleet: { last: { fleet: {} } }, machine: { timers: { after: () => () => undefined } } },
+  const deps = {
+    context: { store, fleet: { last: { fleet: {} } }, machine: { timers: { after: () => () => undefined } } },
     drivers: { router: { region: { call } } },
     engine: { reportRegion: (all: typeof troubles) => troubles.push(...all) },
   };
-  await new RegionSlot(() => means as unknown as RegionMeans).open();
+  await new RegionSlot(() => deps as unknown as RegionDeps).open();
   return { hasLeft: calls.includes('region-leave'), said: troubles.map(({ detail }) => detail).join() };
 }
 

@@ -2,7 +2,7 @@ import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { admittedDossier } from '../verify/dossier.ts';
-import type { MembershipSlot, RegionMeans, RegionMembership } from './membership.ts';
+import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { releaseStrayRouter } from './stray-router.ts';
 
 /** What the API speaks for. */
@@ -16,7 +16,7 @@ const AGAIN_MS = 10_000;
  * service of a region starts, and none of the region's code is loaded.
  */
 export class RegionSlot implements MembershipSlot {
-  readonly #means: () => RegionMeans;
+  readonly #deps: () => RegionDeps;
   readonly #listeners = new Set<(target: string) => void>();
   #membership: RegionMembership | null = null;
   #failure: Refusal | null = null;
@@ -34,8 +34,8 @@ export class RegionSlot implements MembershipSlot {
   };
 
   /** `means` is asked only after the engine, which needs `home`, was made. */
-  constructor(means: () => RegionMeans) {
-    this.#means = means;
+  constructor(deps: () => RegionDeps) {
+    this.#deps = deps;
   }
 
   membership(): Outcome<RegionMembership> {
@@ -52,18 +52,18 @@ export class RegionSlot implements MembershipSlot {
 
   /** Opens the region that fleet.toml names, if it names one. It waits for no bucket. Call it in turn. */
   async open(): Promise<void> {
-    const means = this.#means();
-    const settings = means.ground.fleet.last.fleet.region;
+    const deps = this.#deps();
+    const settings = deps.context.fleet.last.fleet.region;
     this.#cancelRetry();
     if (this.#membership !== null || this.#isStopped) return;
     if (settings === undefined) return this.#fail(await this.#releaseRouter());
-    const opened = await (await import('./compose.ts')).composeRegion(means, settings);
+    const opened = await (await import('./compose.ts')).composeRegion(deps, settings);
     if (!opened.ok) return this.#fail(opened.refusal);
     this.#failure = null;
     opened.value.region.home.subscribe((target) => this.#tell(target));
     await opened.value.start();
     this.#membership = opened.value;
-    for (const target of means.ground.fleet.last.targets) this.#tell(target);
+    for (const target of deps.context.fleet.last.targets) this.#tell(target);
   }
 
   /** The machine has left its region. Call it in turn. */
@@ -91,11 +91,11 @@ export class RegionSlot implements MembershipSlot {
   }
 
   async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<unknown>> {
-    return (await import('./actions.ts')).act(this.#means(), this, request, by, signal);
+    return (await import('./actions.ts')).act(this.#deps(), this, request, by, signal);
   }
 
   async doctor(): Promise<readonly DoctorCheck[]> {
-    if (this.#membership !== null) return (await import('./doctor.ts')).regionChecks(this.#means(), this.#membership);
+    if (this.#membership !== null) return (await import('./doctor.ts')).regionChecks(this.#deps(), this.#membership);
     const failure = this.#failure;
     return failure === null
       ? []
@@ -103,9 +103,9 @@ export class RegionSlot implements MembershipSlot {
   }
 
   #releaseRouter(): Promise<Refusal | null> {
-    const { drivers, ground } = this.#means();
+    const { drivers, context } = this.#deps();
     const runsHere = async (service: string): Promise<boolean> =>
-      (await admittedDossier(ground.store, service))?.plan.region !== undefined;
+      (await admittedDossier(context.store, service))?.plan.region !== undefined;
     return releaseStrayRouter(drivers.router.region, runsHere);
   }
 
@@ -114,12 +114,12 @@ export class RegionSlot implements MembershipSlot {
   }
 
   #fail(failure: Refusal | null): void {
-    const { engine, ground } = this.#means();
+    const { engine, context } = this.#deps();
     this.#failure = failure;
     engine.reportRegion(failure === null ? [] : [{ subject: WHOLE_FLEET, code: failure.code, detail: failure.reason }]);
     if (failure === null) return;
-    this.#cancelRetry = ground.machine.timers.after(AGAIN_MS, () => {
-      void this.inTurn(() => ground.fleet.read().then(() => this.open()));
+    this.#cancelRetry = context.machine.timers.after(AGAIN_MS, () => {
+      void this.inTurn(() => context.fleet.read().then(() => this.open()));
     });
   }
 }

@@ -8,7 +8,7 @@ const LOOK_EVERY_MS = 5_000;
 /** A store that was found unfit is raced again so rarely. */
 const RACE_EVERY_LOOKS = 12;
 
-export interface TroubleMeans {
+export interface TroubleDeps {
   readonly bucket: S3Bucket;
   readonly traffic: Pick<RegionTraffic, 'problems'>;
   readonly timers: Timers;
@@ -16,7 +16,7 @@ export interface TroubleMeans {
 
 /** What is amiss with the region's drivers on this machine: the store, the router and the copiers. */
 export class OwnTroubles {
-  readonly #means: TroubleMeans;
+  readonly #deps: TroubleDeps;
   readonly #alarms = new Map<string, Trouble>();
   #routing: readonly Trouble[] = [];
   #race: 'untested' | 'passed' | Refusal = 'untested';
@@ -27,21 +27,21 @@ export class OwnTroubles {
   /** Nothing is written on a condition before the store has passed the race test of this start. */
   readonly bucket: BlobBucket;
 
-  constructor(means: TroubleMeans) {
-    this.#means = means;
+  constructor(deps: TroubleDeps) {
+    this.#deps = deps;
     this.bucket = {
-      ...means.bucket,
+      ...deps.bucket,
       put: async (...asked) => {
         if (this.#race === 'untested') await this.#test();
         const race = this.#race;
-        if (race === 'passed') return means.bucket.put(...asked);
+        if (race === 'passed') return deps.bucket.put(...asked);
         return { kind: 'unknown', because: race === 'untested' ? 'the store could not be tested' : race.reason };
       },
     };
   }
 
   start(): void {
-    this.#cancel = this.#means.timers.after(0, () => void this.#look());
+    this.#cancel = this.#deps.timers.after(0, () => void this.#look());
   }
 
   stop(): void {
@@ -64,7 +64,7 @@ export class OwnTroubles {
   }
 
   #test(): Promise<unknown> {
-    this.#racing ??= this.#means.bucket.test(RACE_AT_START).then((tested) => {
+    this.#racing ??= this.#deps.bucket.test(RACE_AT_START).then((tested) => {
       this.#racing = null;
       if (tested.ok) this.#race = 'passed';
       // Every other fault shows in the region's own requests, and may be gone with the next one.
@@ -77,11 +77,11 @@ export class OwnTroubles {
   async #look(): Promise<void> {
     this.#looks += 1;
     if (this.#race !== 'passed' && this.#looks % RACE_EVERY_LOOKS === 1) await this.#test();
-    const problems = await this.#means.traffic.problems();
+    const problems = await this.#deps.traffic.problems();
     if (problems.kind === 'seen') {
       this.#routing = problems.value.map(({ service, refusal }) => troubleOf(service ?? WHOLE_FLEET, refusal));
     }
-    if (this.#cancel !== null) this.#cancel = this.#means.timers.after(LOOK_EVERY_MS, () => void this.#look());
+    if (this.#cancel !== null) this.#cancel = this.#deps.timers.after(LOOK_EVERY_MS, () => void this.#look());
   }
 }
 

@@ -15,7 +15,7 @@ import {
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
 import { whyOnlyHere } from '../machines/refusals.ts';
@@ -26,12 +26,12 @@ export type PackageTransfers = ReturnType<typeof packageTransfers>;
 const invalid = (reason: string): Outcome<never> => refused(refusal('request-invalid', reason));
 
 /** Packs, pushes and pulls. None of them writes a record, so none admits anything. */
-export function packageTransfers(ground: Ground, { packages, release, source }: Drivers, builds: ReleasesApi) {
-  const key = ground.authority.signingKey;
+export function packageTransfers(context: DaemonContext, { packages, release, source }: Drivers, builds: ReleasesApi) {
+  const key = context.authority.signingKey;
 
   /** A release does not keep its recipe, so that is read from the commit again. */
   async function recipeOf({ target, source: facts }: AnyPlan, signal: AbortSignal): Promise<Outcome<Buffer>> {
-    const bound = ground.fleet.last.fleet.bindings.get(target);
+    const bound = context.fleet.last.fleet.bindings.get(target);
     if (bound === undefined) return refused(refusal('target-unknown', `${target} has no valid binding.`));
     const asked = sourceRequest(bound.binding, 'pinned-object', facts.commit);
     const recipePath = facts.recipePath === FALLBACK_RECIPE ? asked.recipePath : facts.recipePath;
@@ -44,10 +44,10 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
   }
 
   async function pack(target: string, repository: string, tenant: string | undefined, signal: AbortSignal) {
-    const last = await builtLast(ground.store, target);
+    const last = await builtLast(context.store, target);
     if (last === null) return refused(refusal('nothing-admitted', `${target} has no release that could be pushed.`));
     const { plan } = last;
-    const elsewhere = whyOnlyHere(ground, plan, 'a release can be pushed');
+    const elsewhere = whyOnlyHere(context, plan, 'a release can be pushed');
     if (elsewhere !== null) return refused(elsewhere);
     if (plan.package !== undefined) {
       const held = await packages.read(plan.package.digest);
@@ -58,8 +58,8 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     if (!sealed.ok) return sealed;
     const recipe = await recipeOf(plan, signal);
     if (!recipe.ok) return recipe;
-    const root = releaseDirectory(ground.directories.releases, last.release);
-    const hasPlainTypes = ground.fleet.last.fleet.registry?.plain_media_types ?? /^[^/]*gitlab/.test(repository);
+    const root = releaseDirectory(context.directories.releases, last.release);
+    const hasPlainTypes = context.fleet.last.fleet.registry?.plain_media_types ?? /^[^/]*gitlab/.test(repository);
     const order = { plan, release: sealed.value, root, recipe: recipe.value, key, repository, tenant, hasPlainTypes };
     const packed = await packRelease(packages.store, order, signal);
     return packed.ok ? packages.read(packed.value) : packed;
@@ -94,7 +94,7 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
         movedBytes,
       });
     // The settings of [registry] count as they are now.
-    const reading = await admitBindings(ground, asked.action === 'pack' ? asked.target : undefined);
+    const reading = await admitBindings(context, asked.action === 'pack' ? asked.target : undefined);
     if (!reading.ok) return reading;
     // First, so that a transfer finds the space. A push follows its packing, which has swept.
     if (asked.action !== 'push') await packages.store.sweep();
@@ -125,8 +125,8 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     const given = asked.referrers.map((one) => ({ ...one, bytes: Buffer.from(one.bytes, 'base64') }));
     const all = [...held.referrers, ...own.value, ...given];
     const referrers = [...new Map(all.map((one) => [digestBytes(one.bytes), one])).values()];
-    const means = { store: packages.store, registry: await packages.open(repository, 'push', signal), progress };
-    const pushed = await pushPackage(means, held, { tag, referrers });
+    const deps = { store: packages.store, registry: await packages.open(repository, 'push', signal), progress };
+    const pushed = await pushPackage(deps, held, { tag, referrers });
     return pushed.ok ? answer(opened.value, referrers.length) : pushed;
   }
 

@@ -10,7 +10,7 @@ import { createSqliteLease } from '@idunn/drivers';
 import { digestJson, ok, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { pino } from 'pino';
-import { openGround } from '../context.ts';
+import { openDaemonContext } from '../context.ts';
 import { packagesOn } from '../registry/packages.ts';
 import { createRemoval } from './port.ts';
 
@@ -32,9 +32,9 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
     user: { name, uid },
     ...edges,
   };
-  const ground = must(await openGround(top, host, () => pino({ enabled: false })));
+  const context = must(await openDaemonContext(top, host, () => pino({ enabled: false })));
   t.after(async () => {
-    await ground.store.close();
+    await context.store.close();
     await rm(top, { recursive: true });
   });
 
@@ -43,10 +43,10 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
     [keyOf('target', plan.target), { ...SAMPLE_TARGET, admitted: { ...SAMPLE_TARGET.admitted, plan: digest } }],
     [keyOf('plan', digest), { schema: 'idunn.plan-record/v1', digest, target: plan.target, plan }],
   ] as const;
-  await ground.store.commit({
+  await context.store.commit({
     mutations: records.map(([key, next]) => ({ key, expect: 'absent', next: next as unknown as RecordValue })),
   });
-  const logs = join(ground.directories.logs, plan.target);
+  const logs = join(context.directories.logs, plan.target);
   for (const directory of [state.root, logs]) await mkdir(directory);
   await writeFile(join(logs, 'act-old.log'), 'its last words');
   const workload = {
@@ -57,13 +57,13 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   const runner = { endAll: () => assert.fail('no build was left') };
   const acme = { names: async () => [], remove: async () => undefined };
   return {
-    removal: createRemoval(ground, {
+    removal: createRemoval(context, {
       lease,
       workload,
       runner,
       acme,
       agents: { at: () => null },
-      packages: packagesOn(ground),
+      packages: packagesOn(context),
     }),
     lease,
     plan,

@@ -1,6 +1,6 @@
 import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { listRecords, readRecord } from '../records.ts';
 
@@ -9,7 +9,7 @@ const OBSERVER_LIMIT_MS = 60_000;
 const LOOK_MS = 25;
 
 /** Refuses while a target runs or has work queued. To delete the fleet, every target must have been removed. */
-export async function checkAllDown({ store }: Ground, remove: boolean): Promise<Outcome<'down'>> {
+export async function checkAllDown({ store }: DaemonContext, remove: boolean): Promise<Outcome<'down'>> {
   const left = (await listRecords(store, 'target', null)).filter(
     ({ target, admitted, stranded, restart, queue, draining }) =>
       target !== OBSERVER_TARGET &&
@@ -21,11 +21,11 @@ export async function checkAllDown({ store }: Ground, remove: boolean): Promise<
 }
 
 /** Takes the observer down like any target. The next daemon deploys it again. */
-export async function stopObserver(ground: Ground, engine: EngineApi, by: Requester): Promise<Outcome<'down'>> {
-  const { ids, clock, timers } = ground.machine;
+export async function stopObserver(context: DaemonContext, engine: EngineApi, by: Requester): Promise<Outcome<'down'>> {
+  const { ids, clock, timers } = context.machine;
   const asked = () => ({ ...by, operationId: risingId(ids, clock, 'op') });
   // Its deployment may be waiting on a freeze. One that is past its fence is refused here, and ends by itself.
-  for (const transaction of (await readRecord(ground.store, 'target', OBSERVER_TARGET))?.queue ?? []) {
+  for (const transaction of (await readRecord(context.store, 'target', OBSERVER_TARGET))?.queue ?? []) {
     await engine.submit({ ...asked(), kind: 'cancel', transaction });
   }
   const receipt = await engine.submit({ ...asked(), kind: 'down', target: OBSERVER_TARGET });

@@ -3,7 +3,7 @@ import type { FleetEnding } from '@idunn/client';
 import { removeFleetGroups } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EndingParts } from '../api/ending-parts.ts';
-import { type Ground, OBSERVER_TARGET } from '../context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { ObserverKeeper } from '../observer/keeper.ts';
 import { readRecord } from '../records.ts';
@@ -12,8 +12,8 @@ import { checkAllDown, stopHelpers, stopObserver } from './end-fleet.ts';
 import { removeBuildsOf } from './port.ts';
 import { previewRemoval } from './preview.ts';
 
-export interface EndingMeans {
-  readonly ground: Ground;
+export interface EndingDeps {
+  readonly context: DaemonContext;
   readonly drivers: Drivers;
   readonly engine: EngineApi;
   readonly keeper: ObserverKeeper;
@@ -23,23 +23,23 @@ export interface EndingMeans {
 }
 
 /** What the API speaks for when a target or the whole fleet is ended. */
-export function endingParts({ ground, drivers, engine, keeper, region, exit }: EndingMeans): EndingParts {
+export function endingParts({ context, drivers, engine, keeper, region, exit }: EndingDeps): EndingParts {
   let isEnding = false;
 
   async function end(remove: boolean, by: Requester): Promise<Outcome<FleetEnding>> {
-    const down = await checkAllDown(ground, remove);
+    const down = await checkAllDown(context, remove);
     if (!down.ok) return down;
     const cleared = await drivers.workload.clearManagers(null);
     if (remove && !cleared.ok) return cleared;
     keeper.stop();
-    const observer = await stopObserver(ground, engine, by);
+    const observer = await stopObserver(context, engine, by);
     if (!observer.ok) return observer;
-    if (remove) await removeBuildsOf(ground, drivers, OBSERVER_TARGET);
+    if (remove) await removeBuildsOf(context, drivers, OBSERVER_TARGET);
     const member = region.membership();
     if (member.ok) await member.value.end();
     const helpers = await stopHelpers(drivers);
     if (!helpers.ok) return helpers;
-    const { id } = ground.fleet.last.fleet;
+    const { id } = context.fleet.last.fleet;
     removeFleetGroups(id, drivers.delegated);
     exit();
     return ok({ schema: 'idunn.fleet-ending/v1', fleet: id, processes: { ...helpers.value, daemon: process.pid } });
@@ -47,8 +47,8 @@ export function endingParts({ ground, drivers, engine, keeper, region, exit }: E
 
   return {
     isEnding: () => isEnding,
-    isRepeat: async (operationId) => (await readRecord(ground.store, 'operation', operationId)) !== null,
-    removal: (asked) => previewRemoval(ground, drivers, engine, asked),
+    isRepeat: async (operationId) => (await readRecord(context.store, 'operation', operationId)) !== null,
+    removal: (asked) => previewRemoval(context, drivers, engine, asked),
     async endFleet(remove, by) {
       if (isEnding) return refused(refusal('fleet-ending', 'Another command is ending the fleet.'));
       isEnding = true;

@@ -6,7 +6,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { hasDynamicUser, removeBuilds } from '@idunn/release';
 import { removeCertificates } from '../certificates/removal.ts';
 import { collectImages } from '../containers.ts';
-import { DAEMON_KINDS, type Ground } from '../context.ts';
+import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { listRecords } from '../records.ts';
@@ -24,33 +24,33 @@ interface RemovalDrivers extends StateDrivers {
 }
 
 /** Deletes what any machine keeps of a target. What throws is shown to the operator, and is tried again. */
-export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalPort {
-  const { store, directories, keyring } = ground;
+export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): RemovalPort {
+  const { store, directories, keyring } = context;
   return {
     async removeState(target) {
       const kept = await recordedState(store, target);
       const disk = kept === null ? null : diskOf(drivers, target, kept.machine);
       if (kept === null || disk === null) return ok('erased');
       // The command was checked when it was taken. Whoever has claimed the state since then keeps it (I1).
-      const why = await whyNotDeletable(ground, drivers, target, kept);
+      const why = await whyNotDeletable(context, drivers, target, kept);
       if (why?.code === 'claim-unreadable') throw new Error(why.reason);
       await disk.close(kept.state);
       if (why === null) await disk.erase(kept.state);
-      else ground.log.warn({ part: 'removal', refusal: why }, `the state of ${target} is kept`);
+      else context.log.warn({ part: 'removal', refusal: why }, `the state of ${target} is kept`);
       return ok('erased');
     },
     async removeFiles(target, by) {
       const launched = (await listRecords(store, 'activation', target)).map(({ activation }) => activation);
       const kept = await recordedState(store, target);
       if (kept !== null) await diskOf(drivers, target, kept.machine)?.close(kept.state);
-      await removeElsewhere(ground, drivers, target, launched);
+      await removeElsewhere(context, drivers, target, launched);
       await removeActivations(drivers.workload, directories.runtime, target, launched);
       const cleared = await drivers.workload.clearManagers(target);
       if (!cleared.ok) throw new Error(cleared.refusal.reason);
       const launches = (await listRecords(store, 'plan', target)).flatMap(({ plan }) => plan.launch ?? []);
       const dynamic = launches.find(hasDynamicUser);
       if (dynamic !== undefined) await drivers.workload.releaseUsers(target, dynamic);
-      await removeBuildsOf(ground, drivers, target);
+      await removeBuildsOf(context, drivers, target);
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
@@ -61,7 +61,7 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       await removeTree(join(directories.state, 'pushes', target));
       await removeTree(grantFile(join(directories.state, 'migrations'), target));
       await keyring.remove(target);
-      await ground.secrets.removeAll(target, by);
+      await context.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);
         await deleteRecords(store, keys);
@@ -73,14 +73,14 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
 
 /** The machine where it ran last must answer. An earlier one is cleared if it does. */
 async function removeElsewhere(
-  ground: Ground,
+  context: DaemonContext,
   drivers: RemovalDrivers,
   target: string,
   activations: readonly string[],
 ) {
-  const { store, machines, log } = ground;
+  const { store, machines, log } = context;
   if (machines.visitedBy(target).length === 0) return;
-  const { inputs, recorded } = await buildsOf(ground, target);
+  const { inputs, recorded } = await buildsOf(context, target);
   const last = (await recordedPlan(store, target))?.machine;
   for (const name of machines.visitedBy(target)) {
     const remote = drivers.agents.at(name);
@@ -95,7 +95,7 @@ async function removeElsewhere(
   await machines.forget(target);
 }
 
-async function buildsOf({ store }: Ground, target: string) {
+async function buildsOf({ store }: DaemonContext, target: string) {
   const plans = await listRecords(store, 'plan', null);
   const inputsOf = (isOwn: boolean) =>
     plans.flatMap(({ plan }) => ((plan.target === target) === isOwn ? plan.inputs.map(({ sha256 }) => sha256) : []));
@@ -105,10 +105,14 @@ async function buildsOf({ store }: Ground, target: string) {
   return { inputs, recorded };
 }
 
-export async function removeBuildsOf(ground: Ground, { runner }: RemovalDrivers, target: string): Promise<void> {
-  const { directories, authority, machine } = ground;
-  const { inputs, recorded } = await buildsOf(ground, target);
+export async function removeBuildsOf(
+  context: DaemonContext,
+  { runner }: RemovalDrivers,
+  target: string,
+): Promise<void> {
+  const { directories, authority, machine } = context;
+  const { inputs, recorded } = await buildsOf(context, target);
   const { keyId } = authority.record;
   await removeBuilds({ target, directories, recorded, keyId, inputs, runner, clock: machine.clock });
-  await collectImages(ground);
+  await collectImages(context);
 }

@@ -4,34 +4,34 @@ import type { Removal } from '@idunn/client';
 import { stateEntries } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupSettings } from '../backups/settings.ts';
-import { type Ground, RECORDS } from '../context.ts';
+import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { diskOf, realPathsHere, whyNotDeletable } from './state.ts';
 
 /** What a removal would delete of the target's state, and all that it would leave. Refused as the removal would be. */
 export async function previewRemoval(
-  ground: Ground,
+  context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
   { target, deleteState }: { readonly target: string; readonly deleteState: boolean },
 ): Promise<Outcome<Removal>> {
-  const { fleet, directories, store } = ground;
+  const { fleet, directories, store } = context;
   const [freeze] = (await engine.target(target))?.freezes ?? [];
   if (freeze !== undefined) {
     const reason = `${target} is under the freeze of ${freeze.by}: ${freeze.reason}`;
     return refused(refusal('removal-frozen', reason, { remedy: `Clear it first: ${freeze.clearedBy}` }));
   }
   const kept = await recordedState(store, target);
-  const why = deleteState && kept !== null ? await whyNotDeletable(ground, drivers, target, kept) : null;
+  const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;
   if (why !== null) return refused(why);
   const bound = fleet.last.fleet.bindings.get(target);
   const binding = bound?.binding;
   // A machine that never sealed the target is not asked; its owner may not have granted it.
-  const machine = (await recordedPlan(store, target))?.machine ?? ground.machine.name;
+  const machine = (await recordedPlan(store, target))?.machine ?? context.machine.name;
   const state = kept?.state;
   // With the machine's name, so that nobody takes it for a path of this one.
-  const shown = (path: string): string => (machine === ground.machine.name ? path : `${machine}:${path}`);
+  const shown = (path: string): string => (machine === context.machine.name ? path : `${machine}:${path}`);
   const existing = async (paths: readonly string[]): Promise<string[]> => {
     const real = await diskOf(drivers, target, machine)?.realPaths(paths);
     return paths.filter((_, at) => typeof real?.[at] === 'string');

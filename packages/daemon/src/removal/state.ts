@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import { deleteState } from '@idunn/drivers';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { fleetOn, type StateContract } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { RecordedState } from './records.ts';
 
@@ -45,7 +45,7 @@ export function diskOf({ lease, agents }: StateDrivers, target: string, machine:
  * state under another binding or another owner claim.
  */
 export async function whyNotDeletable(
-  { fleet, machines }: Ground,
+  { fleet, machines }: DaemonContext,
   drivers: StateDrivers,
   target: string,
   { state, machine }: RecordedState,

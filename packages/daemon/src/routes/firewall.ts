@@ -4,7 +4,7 @@ import type { DoctorCheck } from '@idunn/client';
 import type { RouteDispatch } from '@idunn/drivers';
 import type { FirewallKeeper, MembershipPort } from '@idunn/drivers/firewall';
 import { addressName } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 
 export interface FleetRoutes extends RouteDispatch {
   /** For each allowed endpoint, whether the other tables let a connection through. */
@@ -12,16 +12,16 @@ export interface FleetRoutes extends RouteDispatch {
 }
 
 /** The routes with their allows. The firewall's code is loaded once a route asks for it, or has asked. */
-export async function withFirewall(ground: Ground, routes: RouteDispatch): Promise<FleetRoutes> {
-  const file = join(ground.directories.state, 'firewall.json');
+export async function withFirewall(context: DaemonContext, routes: RouteDispatch): Promise<FleetRoutes> {
+  const file = join(context.directories.state, 'firewall.json');
   let port: MembershipPort = routes;
   let keeper: FirewallKeeper | null = null;
   let loading: Promise<void> | null = null;
 
   async function load(): Promise<void> {
     const { FirewallKeeper: Keeper, allowing, runNft } = await import('@idunn/drivers/firewall');
-    const log = (text: string): void => ground.log.warn({ part: 'firewall' }, text);
-    keeper = new Keeper({ fleet: ground.fleet.last.fleet.id, file, nft: runNft, timers: ground.machine.timers, log });
+    const log = (text: string): void => context.log.warn({ part: 'firewall' }, text);
+    keeper = new Keeper({ fleet: context.fleet.last.fleet.id, file, nft: runNft, timers: context.machine.timers, log });
     await keeper.start();
     port = allowing(routes, keeper);
   }

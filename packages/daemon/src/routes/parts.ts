@@ -1,13 +1,13 @@
 import { readAccessLog } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { RouteParts } from '../api/parts.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { redactThere } from '../machines/redact.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';
 
-export function routeParts({ store, fleet, machine }: Ground, drivers: Drivers): RouteParts {
+export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Drivers): RouteParts {
   const { routeSettings: keeper, routeFiles: files } = drivers;
   return {
     maintenanceOf: (target) => keeper.maintenanceOf(target),

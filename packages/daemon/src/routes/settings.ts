@@ -6,7 +6,7 @@ import type { RouteMaintenance } from '@idunn/client';
 import type { RouteFiles, RouterDriver, RouteSettings } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, refused, StoreFault } from '@idunn/kernel';
 import { compileRoute, createLanes, errorPagesIn, type RouteContract, releaseDirectory } from '@idunn/release';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';
@@ -20,14 +20,14 @@ const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
  * record of maintenance, so the router holds it without a daemon. The rest follows the release and the binding.
  */
 export class RouteSettingsKeeper {
-  readonly #ground: Ground;
+  readonly #context: DaemonContext;
   readonly #files: RouteFiles;
   readonly #router: Pick<RouterDriver, 'reloadSettings' | 'subscribe'>;
   readonly #inTurn = createLanes();
   readonly #settings = new Map<string, RouteSettings>();
 
-  constructor(ground: Ground, files: RouteFiles, router: Pick<RouterDriver, 'reloadSettings' | 'subscribe'>) {
-    this.#ground = ground;
+  constructor(context: DaemonContext, files: RouteFiles, router: Pick<RouterDriver, 'reloadSettings' | 'subscribe'>) {
+    this.#context = context;
     this.#files = files;
     this.#router = router;
     for (const target of files.targets()) {
@@ -35,7 +35,7 @@ export class RouteSettingsKeeper {
         const settings = files.read(target);
         if (settings !== null) this.#settings.set(target, settings);
       } catch (err) {
-        ground.log.warn({ err, target }, 'the settings of a route cannot be read');
+        context.log.warn({ err, target }, 'the settings of a route cannot be read');
       }
     }
     // A file may have changed while the router could not be told, also under the last daemon.
@@ -51,7 +51,7 @@ export class RouteSettingsKeeper {
 
   /** The route that serves or served last, else the one that the binding asks for. */
   async routeOf(target: string): Promise<RouteContract | null> {
-    const { store, fleet } = this.#ground;
+    const { store, fleet } = this.#context;
     const built = await builtLast(store, target);
     const bound = fleet.last.fleet.bindings.get(target);
     return built === null ? (bound === undefined ? null : compileRoute(bound, undefined)) : built.plan.route;
@@ -63,7 +63,7 @@ export class RouteSettingsKeeper {
       if (why !== null) return refused(why);
       const before = this.#settings.get(target);
       const changed = on !== (before?.maintenance !== undefined);
-      const since = new Date(this.#ground.machine.clock.wallMs()).toISOString();
+      const since = new Date(this.#context.machine.clock.wallMs()).toISOString();
       const asked = { since, actor: by.actor, ...(by.reason !== undefined && { reason: by.reason }) };
       const maintenance = on ? (before?.maintenance ?? asked) : undefined;
       const kept = await this.#keep(target, { ...before, maintenance });
@@ -84,7 +84,7 @@ export class RouteSettingsKeeper {
   follow(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
       const before = this.#settings.get(target);
-      const bound = this.#ground.fleet.last.fleet.bindings.get(target)?.binding;
+      const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
       // A typing mistake in the binding must not turn the log on.
       const isLogged = bound === undefined ? before?.accessLog !== false : bound.route?.access_log !== false;
       const why = before?.maintenance ? whyUnsupported(target, await this.routeOf(target), 'maintenance') : null;
@@ -96,7 +96,7 @@ export class RouteSettingsKeeper {
       if (!kept.ok) throw new Error(kept.refusal.reason);
       if (why !== null) await this.#record(target, false, { ...IDUNN, reason: why.reason });
       if (kept.value === 'changed') await this.#router.reloadSettings(target);
-    }).catch((err: unknown) => this.#ground.log.warn({ err, target }, 'the settings of a route were not renewed'));
+    }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
   }
 
   /** For a target that is removed. */
@@ -129,7 +129,7 @@ export class RouteSettingsKeeper {
 
   /** A target that is down keeps the pages of the release that served last. */
   async #pagesOf(target: string): Promise<RouteSettings['pages']> {
-    const { store, directories } = this.#ground;
+    const { store, directories } = this.#context;
     const record = await readRecord(store, 'target', target);
     const served = record === null ? null : lastServed(record);
     const plan = served === null ? null : await readServicePlan(store, served.plan);
@@ -146,7 +146,7 @@ export class RouteSettingsKeeper {
   }
 
   async #record(target: string, on: boolean, by: Requester): Promise<void> {
-    const { store, machine } = this.#ground;
+    const { store, machine } = this.#context;
     const kind = on ? 'maintenance.on' : 'maintenance.off';
     const entry = askedEntry(by, { kind, subject: target, atMs: machine.clock.wallMs(), body: {} });
     const result = await store.commit({ mutations: [], history: [entry] });

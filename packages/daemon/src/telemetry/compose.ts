@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { EngineApi } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { ownInstallation } from '@idunn/kernel/helper';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { readToken } from '../notify/secret-file.ts';
 import { metricsServer } from './listener.ts';
 import { type MetricSources, type Metrics, metricsOf } from './metrics.ts';
@@ -23,7 +23,7 @@ const REMEDIES = {
 
 /** Metrics and traces, by the `[telemetry]` that fleet.toml had at the daemon's start. */
 export function composeTelemetry(
-  { fleet, machine, log }: Ground,
+  { fleet, machine, log }: DaemonContext,
   sources: MetricSources & { readonly engine: Pick<EngineApi, 'transaction'> },
 ): Telemetry {
   const { metrics_listen: listen, otlp_endpoint: endpoint, otlp_token_file } = fleet.last.fleet.telemetry ?? {};

@@ -14,7 +14,7 @@ import { type TenantScope, tenantViews } from './views.ts';
 /** Of one socket, so that no tenant uses up the daemon's descriptors. */
 const CONNECTIONS_LIMIT = 256;
 
-export interface TenantGround {
+export interface TenantContext {
   /** Gets the requests that are about one target. Its hooks ask the request's visitor. */
   readonly api: Pick<FastifyInstance, 'routing' | 'log'>;
   readonly parts: ApiParts;
@@ -26,7 +26,7 @@ const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 
 const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
 
 /** All that a tenant's socket reaches. The socket says who asks; nothing in a request does. */
-export function tenantGate({ api, parts, fleet, store }: TenantGround, socket: TenantSocket): FastifyInstance {
+export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: TenantSocket): FastifyInstance {
   const { tenant } = socket;
   const gate = bareServer(api.log);
   gate.server.maxConnections = CONNECTIONS_LIMIT;

@@ -5,20 +5,20 @@ import { PathTrust } from '@idunn/kernel/ownership';
 import { groupOf, type TenantSocket } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { listenForRole } from '../sockets.ts';
-import { type TenantGround, tenantGate } from './gate.ts';
+import { type TenantContext, tenantGate } from './gate.ts';
 
 /** The sockets that fleet.toml names at the daemon's start. One that cannot be opened stops nothing else. */
 export class TenantSockets {
   readonly #gates: FastifyInstance[] = [];
   readonly #tried: { readonly socket: TenantSocket; readonly problem: string | null }[] = [];
 
-  async open(ground: TenantGround): Promise<void> {
-    for (const socket of ground.fleet.last.fleet.sockets ?? []) {
-      const problem = await this.#listen(ground, socket).catch((error: NodeJS.ErrnoException) =>
+  async open(context: TenantContext): Promise<void> {
+    for (const socket of context.fleet.last.fleet.sockets ?? []) {
+      const problem = await this.#listen(context, socket).catch((error: NodeJS.ErrnoException) =>
         error.syscall === 'chown' ? `the daemon’s user is not in the group ${socket.group}` : error.message,
       );
       this.#tried.push({ socket, problem });
-      if (problem !== null) ground.api.log.error({ part: 'tenants' }, `${socket.path} is not open: ${problem}`);
+      if (problem !== null) context.api.log.error({ part: 'tenants' }, `${socket.path} is not open: ${problem}`);
     }
   }
 
@@ -27,7 +27,7 @@ export class TenantSockets {
   }
 
   /** One check for each socket that fleet.toml names now. */
-  async doctor({ fleet }: Pick<TenantGround, 'fleet'>): Promise<DoctorCheck[]> {
+  async doctor({ fleet }: Pick<TenantContext, 'fleet'>): Promise<DoctorCheck[]> {
     return ((await fleet.read()).fleet.sockets ?? []).map((socket) => {
       const { path, group, tenant } = socket;
       const check = `socket of ${tenant}`;
@@ -45,15 +45,15 @@ export class TenantSockets {
   }
 
   /** Answers why it does not listen. */
-  async #listen(ground: TenantGround, socket: TenantSocket): Promise<string | null> {
+  async #listen(context: TenantContext, socket: TenantSocket): Promise<string | null> {
     const group = await groupOf(socket.group);
     if (group.kind !== 'seen') return group.kind === 'absent' ? `there is no group ${socket.group}` : group.because;
     // Whoever could replace the socket would be sent the tenant's secrets.
     const untrusted = await new PathTrust().check(dirname(socket.path));
     if (untrusted !== null) return untrusted.because;
-    const gate = tenantGate(ground, socket);
+    const gate = tenantGate(context, socket);
     this.#gates.push(gate);
-    const listening = await listenForRole(gate, socket.path, ground.parts.timers, group.value.gid);
+    const listening = await listenForRole(gate, socket.path, context.parts.timers, group.value.gid);
     return listening.ok ? null : listening.refusal.reason;
   }
 }

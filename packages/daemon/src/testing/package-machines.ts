@@ -28,7 +28,7 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { pino } from 'pino';
-import { type Ground, openGround } from '../context.ts';
+import { type DaemonContext, openDaemonContext } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
 import { createRegionKey, writeRegionKey } from '../region/key.ts';
 import type { PackagesOptions } from '../region/packages/context.ts';
@@ -114,9 +114,9 @@ function sourceOf(stages: string): SourcePort {
 export interface PackageMachine {
   readonly name: string;
   readonly fleet: string;
-  readonly ground: Ground;
+  readonly context: DaemonContext;
   readonly release: ReleasePort;
-  readonly site: PackagesOptions;
+  readonly options: PackagesOptions;
   readonly packages: PackageService;
   /** Plans, seals and records a commit, as a deployment does. */
   seal(digit?: number): Promise<SealedRef>;
@@ -144,11 +144,11 @@ export class PackageMachines {
   /** A machine that has the binding of shop and its secrets. */
   async addHome(name: string, more = ''): Promise<PackageMachine> {
     const machine = await this.add(name);
-    const { fleet, ground } = machine;
+    const { fleet, context } = machine;
     put(join(fleet, 'bindings', 'shop.toml'), bindingFor(fleet, more.replaceAll('FLEET', fleet)));
     put(join(fleet, 'password'), 'from-a-file');
     put(join(fleet, 'bin', 'vault'), '#!/bin/sh\nprintf from-a-command', 0o755);
-    await setToken(ground, 'from-the-store');
+    await setToken(context, 'from-the-store');
     return machine;
   }
 
@@ -164,24 +164,24 @@ export class PackageMachines {
     const edges = { clock: systemClock(), timers: systemTimers, ids: randomIds };
     const account = { root: uid === 0, home: fleet, environment: {} };
     const host = { name: 'local', account, user: { name: username, uid }, ...edges };
-    const ground = must(await openGround(fleet, host, () => pino({ enabled: false })));
+    const context = must(await openDaemonContext(fleet, host, () => pino({ enabled: false })));
     this.#t.after(async () => {
-      await ground.store.close();
+      await context.store.close();
       await removeTree(fleet);
     });
-    must(await writeRegionKey(ground.directories.state, this.key));
-    const member = { name, key: ground.authority.record.publicKey, wanted: 'active' } as const;
+    must(await writeRegionKey(context.directories.state, this.key));
+    const member = { name, key: context.authority.record.publicKey, wanted: 'active' } as const;
     this.members = [...this.members.filter((one) => one.name !== name), member];
-    return this.#over(name, fleet, ground);
+    return this.#over(name, fleet, context);
   }
 
-  #over(name: string, fleet: string, ground: Ground): PackageMachine {
-    const { directories, machine, authority, keyring } = ground;
-    const options: LocalReleaseOptions = {
+  #over(name: string, fleet: string, context: DaemonContext): PackageMachine {
+    const { directories, machine, authority, keyring } = context;
+    const local: LocalReleaseOptions = {
       ...machine,
       machine: machine.name,
       uid: machine.user.uid,
-      fleet: () => ground.fleet.last.fleet,
+      fleet: () => context.fleet.last.fleet,
       directories,
       source: sourceOf(stagesDirectory(directories.cache)),
       runner: { endAll: async () => undefined } as unknown as LocalReleaseOptions['runner'],
@@ -190,51 +190,51 @@ export class PackageMachines {
         const { keyId, publicKey } = must(await keyring.signer(target)).record;
         return seen({ keyId, publicKey });
       },
-      machineFacts: { carried: (target) => packagedIn(ground).secretNames(target) },
+      machineFacts: { carried: (target) => packagedIn(context).secretNames(target) },
     };
-    const release = createLocalReleaseService(options);
-    const sources = { secretStore: ground.secrets, timers: machine.timers };
-    const site: PackagesOptions = {
-      ground,
+    const release = createLocalReleaseService(local);
+    const sources = { secretStore: context.secrets, timers: machine.timers };
+    const options: PackagesOptions = {
+      context,
       bucket: this.#bucket,
       members: () => this.members,
       claims: () => this.claims,
       drivers: {
-        mover: () => loadReleaseMover(options),
-        readSecret: (secret) => readSecret(secret, { ...sources, carried: (one) => packagedIn(ground).secret(one) }),
+        mover: () => loadReleaseMover(local),
+        readSecret: (secret) => readSecret(secret, { ...sources, carried: (one) => packagedIn(context).secret(one) }),
         acme: createAcmeDriver(directories.state, machine.timers),
         router: { reloadCertificates: async () => ok('reloaded') },
       },
     };
-    const packages = createPackages(site);
+    const packages = createPackages(options);
     const { signal } = new AbortController();
     return {
       name,
       fleet,
-      ground,
+      context,
       release,
-      site,
+      options,
       packages,
       async seal(digit = 1) {
-        await admitBindings(ground, 'shop');
+        await admitBindings(context, 'shop');
         const { plan } = must(await release.plan({ target: 'shop', ref: String(digit).repeat(40) }, signal));
         const sealed = must(await release.seal(plan, signal, () => undefined));
         const next = { schema: 'idunn.plan-record/v1', digest: sealed.plan, target: 'shop', plan };
         const key = keyOf('plan', sealed.plan);
-        await ground.store.commit({ mutations: [{ key, expect: 'any', next: next as unknown as RecordValue }] });
+        await context.store.commit({ mutations: [{ key, expect: 'any', next: next as unknown as RecordValue }] });
         return { plan: sealed.plan, release: sealed.release };
       },
       async secrets() {
         const { plan } = (await packages.storesOf('shop')) ?? assert.fail('no package is here');
         const values: Record<string, string> = {};
-        for (const one of plan.launch.secrets) values[one.name] = String(must(await site.drivers.readSecret(one)));
+        for (const one of plan.launch.secrets) values[one.name] = String(must(await options.drivers.readSecret(one)));
         return values;
       },
     };
   }
 }
 
-export async function setToken({ secrets }: Ground, value: string): Promise<void> {
+export async function setToken({ secrets }: DaemonContext, value: string): Promise<void> {
   const by = { actor: 'operator', tenant: 'local' };
   must(await secrets.set('shop', [{ name: 'token', bytes: Buffer.from(value) }], by));
 }

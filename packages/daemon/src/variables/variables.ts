@@ -14,13 +14,13 @@ import {
   withVariable,
 } from '@idunn/release';
 import type { ApiParts, VariableParts } from '../api/parts.ts';
-import type { Ground } from '../context.ts';
+import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
 /** Reads and edits `[environment]` of a binding. The file stays the only place where a setting is kept. */
 export function variableParts(
-  { fleet, store, machine }: Ground,
+  { fleet, store, machine }: DaemonContext,
   { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
 ): VariableParts {
   const inTurn = createLanes();

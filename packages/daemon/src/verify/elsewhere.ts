@@ -8,14 +8,14 @@ import { companionChecks } from './companions.ts';
 import type { Dossier } from './dossier.ts';
 import { runtimeChecks } from './runtime.ts';
 
-interface Means {
+interface Deps {
   readonly machines: Pick<MachineRecords, 'entry'>;
   readonly observerPublicKey: () => Promise<string | null>;
 }
 
 /** The agent reads its disk and its processes; the daemon holds what it reports against the records. */
 export async function checksElsewhere(
-  { machines, observerPublicKey }: Means,
+  { machines, observerPublicKey }: Deps,
   { upkeep, workload }: RemotePorts,
   dossier: Dossier & { readonly body: NonNullable<Dossier['body']> },
   view: TargetView,

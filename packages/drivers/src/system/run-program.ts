@@ -7,7 +7,7 @@ const LIMIT_MS = 600_000;
 /** Of what it says, so much is listened to, in characters. */
 const SAID_LIMIT = 262_144;
 
-export interface CopySite {
+export interface CopyContext {
   /** Whose copy it is: in the program's environment, so that a later daemon finds it. */
   readonly activation: string;
   readonly timers: Timers;
@@ -21,8 +21,8 @@ export interface Failed {
 }
 
 /** Runs one of our programs, with JSON on both sides. Never throws for what the disk or that process does. */
-export function runProgram<Answer>(program: URL, orders: object, site: CopySite): Promise<Answer | Failed> {
-  const { activation, timers, signal, limitMs = LIMIT_MS } = site;
+export function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
+  const { activation, timers, signal, limitMs = LIMIT_MS } = context;
   const file = fileURLToPath(program);
   return new Promise((resolve) => {
     let said = '';

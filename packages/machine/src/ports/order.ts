@@ -1,5 +1,5 @@
 import { digestJson, type Json } from '@idunn/kernel';
-import type { CallMeans } from '../connection.ts';
+import type { CallDeps } from '../connection.ts';
 import type { CallRow, CallSubject } from './row.ts';
 
 /** Activations and states whose target is remembered. */
@@ -44,7 +44,7 @@ interface SharedWork {
   readonly abort: AbortController;
   readonly answer: Promise<unknown>;
   /** Only the newest caller still listens. */
-  readonly to: { progress: CallMeans['progress'] };
+  readonly to: { progress: CallDeps['progress'] };
 }
 
 /**
@@ -54,7 +54,7 @@ interface SharedWork {
 export function createSharedWork() {
   const running = new Map<string, SharedWork>();
 
-  function begin(key: string, asked: string, work: (means: CallMeans) => Promise<unknown>): SharedWork {
+  function begin(key: string, asked: string, work: (deps: CallDeps) => Promise<unknown>): SharedWork {
     running.get(key)?.abort.abort();
     const abort = new AbortController();
     const to: SharedWork['to'] = { progress: () => undefined };
@@ -66,12 +66,12 @@ export function createSharedWork() {
     return begun;
   }
 
-  return (key: string, args: Json, means: CallMeans, work: (means: CallMeans) => Promise<unknown>) => {
+  return (key: string, args: Json, deps: CallDeps, work: (deps: CallDeps) => Promise<unknown>) => {
     const [asked, before] = [digestJson(args), running.get(key)];
     const shared = before?.asked === asked && !before.abort.signal.aborted ? before : begin(key, asked, work);
-    shared.to.progress = means.progress;
-    if (means.signal.aborted) shared.abort.abort();
-    means.signal.addEventListener('abort', () => shared.abort.abort());
+    shared.to.progress = deps.progress;
+    if (deps.signal.aborted) shared.abort.abort();
+    deps.signal.addEventListener('abort', () => shared.abort.abort());
     return shared.answer;
   };
 }

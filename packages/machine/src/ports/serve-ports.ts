@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { type Clock, digestBytes, type Json, type Refusal, refusal, type Timers } from '@idunn/kernel';
-import type { Callee, CallMeans, PortCall, Welcome } from '../connection.ts';
+import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
 import { CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
 import type { AgentEvent } from './events.ts';
@@ -81,7 +81,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     },
   };
 
-  async function carryOut({ method, args }: PortCall, means: CallMeans): Promise<object> {
+  async function carryOut({ method, args }: PortCall, deps: CallDeps): Promise<object> {
     const row = reads.has(method) ? CALLS.get(method) : undefined;
     const read = row === undefined ? { fault: 'it knows no such call' } : readStrictly(row.args, args);
     if (row === undefined || 'fault' in read) {
@@ -92,7 +92,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     const port: object = Object(row.name in (own[row.port] ?? {}) ? own[row.port] : Reflect.get(ports, row.port));
     const apply = async (...more: unknown[]): Promise<unknown> =>
       Reflect.apply(Reflect.get(port, row.name), port, [...read.value, ...more]);
-    const act = ({ signal, progress }: CallMeans): Promise<unknown> => {
+    const act = ({ signal, progress }: CallDeps): Promise<unknown> => {
       if (row.long === undefined) return apply();
       const notes = batchProgress(options.timers, (batch) => progress(JSON.parse(textOf(batch))));
       return apply(signal, notes.add).finally(notes.end);
@@ -100,9 +100,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     return inTurn(row.turn, subject, async () => {
       const refused = (await options.guard?.({ method, ...subject })) ?? null;
       if (refused !== null) return { refusal: refused };
-      const value = await (row.long === 'shared'
-        ? shared(`${method} ${subject.target}`, args, means, act)
-        : act(means));
+      const value = await (row.long === 'shared' ? shared(`${method} ${subject.target}`, args, deps, act) : act(deps));
       return { value: value ?? null };
     });
   }
@@ -113,8 +111,8 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   }
 
   return {
-    async answer(call, means) {
-      const text = textOf(await carryOut(call, means));
+    async answer(call, deps) {
+      const text = textOf(await carryOut(call, deps));
       if (call.method === 'agent.part' || Buffer.byteLength(text) <= PART_BYTES) return JSON.parse(text);
       const [id, bytes] = [`${digestBytes(text)} ${++longAnswers}`, Buffer.from(text)];
       long.set(id, bytes);

@@ -18,10 +18,8 @@ export function stubOf<Port extends keyof CarriedPorts>(caller: Caller, machine:
     const progress = (notes: Json): void => {
       for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);
     };
-    const means = { progress, ...(signal && { signal }), ...(row.bulk && { bulk: row.bulk }) };
-    let reply = replySchema.safeParse(
-      await caller.call({ method, args: JSON.parse(JSON.stringify(sent)) }, means),
-    ).data;
+    const deps = { progress, ...(signal && { signal }), ...(row.bulk && { bulk: row.bulk }) };
+    let reply = replySchema.safeParse(await caller.call({ method, args: JSON.parse(JSON.stringify(sent)) }, deps)).data;
     if (reply !== undefined && 'parts' in reply && port !== 'agent') reply = await fetchParts(reply);
     if (reply !== undefined && 'refusal' in reply) return answerFor(row, reply.refusal);
     const read = row.answer.safeParse(reply !== undefined && 'value' in reply ? reply.value : undefined);

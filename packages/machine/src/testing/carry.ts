@@ -10,7 +10,7 @@ import { type RemotePorts, remotePorts } from '../ports/remote-ports.ts';
 import { type ServedPorts, servePorts } from '../ports/serve-ports.ts';
 import { createResponder } from '../responder.ts';
 import { FaultyNetwork } from './network.ts';
-import { MemoryBook, TEST_GREETING, TEST_WELCOME, testKey } from './pair.ts';
+import { MemoryRegistry, TEST_GREETING, TEST_WELCOME, testKey } from './pair.ts';
 
 export type CarriedBy = 'memory' | 'WebSocket';
 
@@ -37,7 +37,7 @@ export function carry(
   more: { readonly presenceSocket?: string } = {},
 ): RemotePorts & { readonly served: ServedPorts } {
   const ports = agentPortsOf(some);
-  const [key, agentKey, book] = [testKey('hub'), testKey('agent'), new MemoryBook()];
+  const [key, agentKey, book] = [testKey('hub'), testKey('agent'), new MemoryRegistry()];
   const edges = { clock: systemClock(), timers: systemTimers, ids: randomIds, log: () => undefined };
   const { capabilities = TEST_GREETING.capabilities } = ports.workload;
   const greeting = { ...TEST_GREETING, reads: readsOf(ports), capabilities };

@@ -9,7 +9,7 @@ import {
   systemTimers,
   type Timers,
 } from '@idunn/kernel';
-import type { Callee, Caller, Greeting, MachineBook, MachineEntry, Welcome } from '../connection.ts';
+import type { Callee, Caller, Greeting, MachineEntry, MachineRegistry, Welcome } from '../connection.ts';
 import { createHub, type MachineHub } from '../hub.ts';
 import { createResponder, type Responder } from '../responder.ts';
 import { FaultyNetwork } from './network.ts';
@@ -32,7 +32,7 @@ export const TEST_WELCOME: Welcome = {
   observer: { keyId: observer.keyId, publicKey: publicKeyOf(observer.privateKey) },
 };
 
-export class MemoryBook implements MachineBook {
+export class MemoryRegistry implements MachineRegistry {
   readonly #entries = new Map<string, MachineEntry>();
 
   /** Adds the machine, or changes these fields of it. */
@@ -49,7 +49,10 @@ export class MemoryBook implements MachineBook {
     return [...this.#entries.values()];
   }
 
-  async enrol(name: string, { secret, publicKey, greeting }: Parameters<MachineBook['enrol']>[1]): Promise<boolean> {
+  async enrol(
+    name: string,
+    { secret, publicKey, greeting }: Parameters<MachineRegistry['enrol']>[1],
+  ): Promise<boolean> {
     const { invitation } = this.entry(name) ?? {};
     if (invitation?.secret !== secret || invitation.usedBy !== null) return false;
     this.set(name, { publicKey, greeting, removed: null, invitation: { ...invitation, usedBy: publicKey } });
@@ -76,7 +79,7 @@ export interface ConnectedPair {
   readonly caller: Caller;
   readonly responder: Responder;
   readonly network: FaultyNetwork;
-  readonly book: MemoryBook;
+  readonly book: MemoryRegistry;
   /** What both ends have logged. */
   readonly lines: readonly string[];
   /** Resolves once the machine counts as attached, as it does during the grace after a lost connection. */
@@ -96,7 +99,7 @@ export async function connectedPair(options: PairOptions): Promise<ConnectedPair
   const lines: string[] = [];
   const shared = { timers, ids: randomIds, log: (line: string) => void lines.push(line) };
   const network = new FaultyNetwork(timers);
-  const book = new MemoryBook();
+  const book = new MemoryRegistry();
   const agents: Responder[] = [];
   book.set('raven', { publicKey: publicKeyOf(agentKey.privateKey) });
 

@@ -2,18 +2,18 @@ import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Json } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import type { Callee, CallMeans } from '../connection.ts';
+import type { CallDeps, Callee } from '../connection.ts';
 import { connectedPair } from './pair.ts';
 
 /** Answers `echo` at once. Every other call runs until the test ends it. */
 export class ScriptedCallee implements Callee {
-  readonly begun: (CallMeans & PromiseWithResolvers<Json> & { readonly method: string })[] = [];
+  readonly begun: (CallDeps & PromiseWithResolvers<Json> & { readonly method: string })[] = [];
   sessions = 0;
   isAttached = false;
   tell: (event: Json) => void = () => {};
 
-  readonly answer: Callee['answer'] = ({ method, args }, means) => {
-    const call = { method, ...means, ...Promise.withResolvers<Json>() };
+  readonly answer: Callee['answer'] = ({ method, args }, deps) => {
+    const call = { method, ...deps, ...Promise.withResolvers<Json>() };
     this.begun.push(call);
     if (method === 'echo') call.resolve(args);
     return call.promise;
@@ -72,9 +72,9 @@ export async function scriptedPair(t: TestContext) {
   t.after(() => pair.close());
   await time.pass();
   /** What has come of a call so far. */
-  function ask(method: string, args: readonly Json[] = [], means = {}): { value?: Json; error?: Error } {
+  function ask(method: string, args: readonly Json[] = [], deps = {}): { value?: Json; error?: Error } {
     const outcome = {};
-    pair.caller.call({ method, args }, means).then(
+    pair.caller.call({ method, args }, deps).then(
       (value) => Object.assign(outcome, { value }),
       (error: unknown) => Object.assign(outcome, { error }),
     );

@@ -18,7 +18,7 @@ import {
 import { type ProgressRecord, recordKey } from './records.ts';
 
 /** What the authority told the observer, in memory and on disk. */
-export interface Book {
+export interface ObserverLedger {
   readonly era: number;
   readonly requestSequence: number;
   incarnations(): Iterable<readonly [IncarnationKey, IncarnationRecord]>;
@@ -38,7 +38,7 @@ export interface Book {
 const PROGRESS = recordKey('progress', 'observer');
 
 /** Loads the book and begins a new era, durably. Throws `StoreFault`. */
-export async function openBook(store: RecordStore, audience: Header['audience']): Promise<Book> {
+export async function openLedger(store: RecordStore, audience: Header['audience']): Promise<ObserverLedger> {
   const incarnations = new Map<IncarnationKey, IncarnationRecord>();
   const anchors = new Map<string, AnchorRecord>();
   for await (const { key, value } of everyRecord(store, 'incarnation')) {

@@ -4,7 +4,7 @@ import type { RecordValue } from '@idunn/kernel';
 import { checkGolden } from '@idunn/kernel/testing';
 import { audience, sampleWorkload } from '@idunn/readiness/testing';
 import { memoryStore } from '../testing/world.ts';
-import { openBook } from './ledger.ts';
+import { openLedger } from './ledger.ts';
 import { OBSERVER_KINDS } from './records.ts';
 
 test('golden: every record that an observer ever wrote is read', () => {
@@ -21,9 +21,9 @@ test('a record keyed by a bare target, or by any key but its own, is never read'
     spent: [],
   } as unknown as RecordValue;
   const records = new Map(['ghostlight', other.key, key].map((id) => [`incarnation/${id}`, record]));
-  const book = await openBook(memoryStore(records), audience);
+  const ledger = await openLedger(memoryStore(records), audience);
   assert.deepEqual(
-    [...book.incarnations()].map(([id]) => id),
+    [...ledger.incarnations()].map(([id]) => id),
     [key],
   );
 });
@@ -31,5 +31,5 @@ test('a record keyed by a bare target, or by any key but its own, is never read'
 test('F28: a book that cannot be written is not opened', async () => {
   const store = memoryStore();
   store.refuse = true;
-  await assert.rejects(openBook(store, audience), { code: 'store-write-failed' });
+  await assert.rejects(openLedger(store, audience), { code: 'store-write-failed' });
 });

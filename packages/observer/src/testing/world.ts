@@ -19,7 +19,7 @@ import {
   readyReceiptSchema,
 } from '@idunn/readiness';
 import { audience, authorityKey, observerKey, type SampleWorkload, verifierOf } from '@idunn/readiness/testing';
-import { type Book, openBook } from '../ledger/ledger.ts';
+import { type ObserverLedger, openLedger } from '../ledger/ledger.ts';
 import type { Trails } from '../ledger/trails.ts';
 import { createObserver, type IncomingPresence, type Observer } from '../observer.ts';
 import { createVoice } from '../voice/voice.ts';
@@ -115,7 +115,7 @@ export class ObserverWorld {
   readonly logged: string[] = [];
   readonly failures: unknown[] = [];
   observer: Observer;
-  book: Book;
+  ledger: ObserverLedger;
   #requestSequence = 0;
 
   private constructor(time: FakeTime, before?: ObserverWorld) {
@@ -124,24 +124,24 @@ export class ObserverWorld {
     this.trails = before?.trails ?? new Map();
     this.store = memoryStore(this.records);
     this.observer = undefined as unknown as Observer;
-    this.book = undefined as unknown as Book;
+    this.ledger = undefined as unknown as ObserverLedger;
   }
 
   /** `before` is an observer that was killed: its disk is all that is left of it. */
   static async open(before?: ObserverWorld, time: FakeTime = before?.time ?? new FakeTime()): Promise<ObserverWorld> {
     const world = new ObserverWorld(time, before);
-    world.book = await openBook(world.store, audience);
-    world.#requestSequence = world.book.requestSequence;
+    world.ledger = await openLedger(world.store, audience);
+    world.#requestSequence = world.ledger.requestSequence;
     world.observer = createObserver({
       clock: time.clock,
       timers: time,
       audience,
-      book: world.book,
+      ledger: world.ledger,
       trails: memoryTrails(world.trails),
       voice: createVoice({
         key: observerKey,
         audience,
-        era: world.book.era,
+        era: world.ledger.era,
         self: { incarnation: `observer@sha256:${'0'.repeat(64)}`, activation: 'activation-observer' },
       }),
       tell: (...lines) => world.told.push(...lines),

@@ -15,7 +15,7 @@ import {
 import type { Binding } from '../binding/schema.ts';
 import { binding, change, docsExample, refusalOf, valueOf } from '../testing/documents.ts';
 import { AUTHORIZATION_KIND } from './record.ts';
-import { createAuthorizationBook } from './store.ts';
+import { createAuthorizationStore } from './store.ts';
 
 const COMMIT = 'c'.repeat(40);
 const ADA = signingKeyFromSeed(freshSeed());
@@ -52,7 +52,7 @@ async function bench(context: TestContext) {
   const file = join(directory, 'records.sqlite');
   const open = async () => {
     const store = await openRecordStore({ file, kinds: [AUTHORIZATION_KIND], clock });
-    return { store, book: createAuthorizationBook({ store, clock, fleet: 'home' }) };
+    return { store, book: createAuthorizationStore({ store, clock, fleet: 'home' }) };
   };
   const first = await open();
   const opened = [first];

@@ -42,7 +42,7 @@ export interface AcceptedAuthorization {
 }
 
 /** The durable book of release authorizations: of each key and target the newest word. */
-export interface AuthorizationBook {
+export interface AuthorizationStore {
   /**
    * Takes one in, durably and once: a repeat of the same bytes answers as the first time. Refused unless one of the
    * binding's authorizers signed it for this fleet and target, it has not expired, and its sequence rises (I5).
@@ -61,11 +61,11 @@ export interface AuthorizationBook {
   list(target: string): Promise<readonly AcceptedAuthorization[]>;
 }
 
-export function createAuthorizationBook(options: {
+export function createAuthorizationStore(options: {
   readonly store: RecordStore;
   readonly clock: Clock;
   readonly fleet: string;
-}): AuthorizationBook {
+}): AuthorizationStore {
   const { store, clock, fleet } = options;
   const open = (target: string, envelope: unknown, keys: readonly VerificationKey[]) =>
     openReleaseAuthorization({ envelope, keys, fleet, target });

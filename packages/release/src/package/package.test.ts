@@ -144,8 +144,8 @@ test('a package and a signature with Idunn’s own media types pull and verify',
     download: async ({ blob, file: to }) => ok(await copyFile(placeOf(place, blob.digest), to)),
   };
   const root = await scratch(t);
-  const means = { store: createBlobStore(root, clock), registry: registry as RegistryPort, progress: () => {} };
-  const digest = valueOf(await pullDocuments(means, { repository: 'localhost/a', reference: 'v1' }, async () => []));
+  const deps = { store: createBlobStore(root, clock), registry: registry as RegistryPort, progress: () => {} };
+  const digest = valueOf(await pullDocuments(deps, { repository: 'localhost/a', reference: 'v1' }, async () => []));
   const pulled = valueOf(await heldPackage(root, digest)) ?? assert.fail('it is not held');
   assert.deepEqual([digest, valueOf(contentsOf(pulled))], [subject.digest, valueOf(contentsOf(held))]);
   const { verified, ignored } = valueOf(await verifySignatures({} as TrustPolicy, pulled));
@@ -198,8 +198,8 @@ test('I11: --ref names no package that the machine holds from another repository
   const { root, held } = await packed(t, []);
   const { digest } = held;
   const empty: Partial<RegistryPort> = { manifest: async () => refused(refusal('package-unknown', 'It is empty.')) };
-  const means = { open: async () => empty as RegistryPort, judge: async () => ok(null) };
-  const packages = createPackageSource({ releases: root, stages: root, clock, ...means });
+  const deps = { open: async () => empty as RegistryPort, judge: async () => ok(null) };
+  const packages = createPackageSource({ releases: root, stages: root, clock, ...deps });
   const resolve = (repository: string, line: string, served?: Parameters<typeof packages.resolve>[3]) => {
     const text = `schema = "idunn.binding/v1"\ntarget = "a"\n[source]\npackage = "${repository}"\n${line}`;
     return packages.resolve(valueOf(parseBinding(text, 'a')), digest, signal, served);

@@ -46,8 +46,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
   }
 
   async function documents(repository: string, reference: string, signal: AbortSignal, progress: TransferProgress) {
-    const means = { store, registry: await open(repository, 'pull', signal), progress };
-    const pulled = await pullDocuments(means, { repository, reference }, async (digest) => {
+    const deps = { store, registry: await open(repository, 'pull', signal), progress };
+    const pulled = await pullDocuments(deps, { repository, reference }, async (digest) => {
       const before = await heldPackage(releases, digest);
       return (before.ok ? before.value?.referrers : undefined) ?? [];
     });
@@ -55,8 +55,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
   }
 
   async function layers(repository: string, held: PackageDocuments, signal: AbortSignal, progress: TransferProgress) {
-    const means = { store, registry: await open(repository, 'pull', signal), progress };
-    return moveBlobs(means, 'download', await store.open(held.digest), held.layout.artifacts);
+    const deps = { store, registry: await open(repository, 'pull', signal), progress };
+    return moveBlobs(deps, 'download', await store.open(held.digest), held.layout.artifacts);
   }
 
   /**

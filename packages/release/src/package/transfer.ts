@@ -22,7 +22,7 @@ import type { BlobStore } from './store.ts';
 /** `movedBytes` have crossed the network since the last call; the rest of `doneBytes` was there before. */
 export type TransferProgress = (now: { doneBytes: number; totalBytes: number; movedBytes: number }) => void;
 
-export interface TransferMeans {
+export interface TransferDeps {
   readonly store: BlobStore;
   readonly registry: RegistryPort;
   readonly progress: TransferProgress;
@@ -30,7 +30,7 @@ export interface TransferMeans {
 
 /** One blob after the other. What the other side has already is not sent. */
 export async function moveBlobs(
-  { store, registry, progress }: TransferMeans,
+  { store, registry, progress }: TransferDeps,
   way: 'download' | 'upload',
   place: string,
   blobs: readonly OciDescriptor[],
@@ -52,11 +52,11 @@ export async function moveBlobs(
 
 /** Fetches all but the artifacts, and the referrers of the moment. Answers the package's digest. */
 export async function pullDocuments(
-  means: TransferMeans,
+  deps: TransferDeps,
   { repository, reference }: { readonly repository: string; readonly reference: string },
   heldBefore: (digest: Digest) => Promise<readonly PackageReferrer[]>,
 ): Promise<Outcome<Digest>> {
-  const { store, registry } = means;
+  const { store, registry } = deps;
   const manifest = await registry.manifest(reference);
   if (!manifest.ok) return manifest;
   const layout = readLayout(manifest.value);
@@ -65,7 +65,7 @@ export async function pullDocuments(
   const listed = await referrersOf(registry, digest);
   if (!listed.ok) return listed;
   const place = await store.open(digest);
-  const fetched = await moveBlobs(means, 'download', place, [...documentsOf(layout.value), ...listed.value]);
+  const fetched = await moveBlobs(deps, 'download', place, [...documentsOf(layout.value), ...listed.value]);
   if (!fetched.ok) return fetched;
   return store.inTurn(place, async () => {
     await store.put(place, manifest.value);
@@ -118,17 +118,17 @@ async function putReferrer(
 
 /** The tag is set last, so whoever resolves it finds the signatures too. */
 export async function pushPackage(
-  means: TransferMeans,
+  deps: TransferDeps,
   { digest, manifest, layout }: PackageDocuments,
   { tag, referrers }: { readonly tag: string | null; readonly referrers: readonly PackageReferrer[] },
 ): Promise<Outcome<void>> {
-  const { store, registry } = means;
+  const { store, registry } = deps;
   const place = await store.open(digest);
   for (const bytes of [EMPTY, ...referrers.map((one) => one.bytes)]) await store.put(place, bytes);
   const attached = referrers.map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
   const blobs = [...documentsOf(layout), ...layout.artifacts, EMPTY_CONFIG, ...attached];
   const subject = descriptorOf(OCI_MANIFEST, manifest);
-  let done = await moveBlobs(means, 'upload', place, blobs);
+  let done = await moveBlobs(deps, 'upload', place, blobs);
   if (done.ok) done = await registry.putManifest(digest, manifest);
   for (const layer of attached) if (done.ok) done = await putReferrer(registry, subject, layer);
   if (done.ok && tag !== null) done = await registry.putManifest(tag, manifest);

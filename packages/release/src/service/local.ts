@@ -7,7 +7,7 @@ import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
 import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
-import { type AuthorizationBook, unauthorized } from '../authorization/store.ts';
+import { type AuthorizationStore, unauthorized } from '../authorization/store.ts';
 import { createStepCache } from '../cache/step-cache.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
@@ -33,7 +33,7 @@ export interface LocalReleaseOptions {
   readonly source: SourcePort;
   readonly runner: RunnerPort;
   /** Whose word selects the commits of targets that ask for one; without a book nobody said a word. */
-  readonly authorizations?: Pick<AuthorizationBook, 'current'>;
+  readonly authorizations?: Pick<AuthorizationStore, 'current'>;
   /** Builds that other fleets sealed; without a shelf every build is made here. */
   readonly builds?: CarriedBuilds;
   /** Without it nothing has served yet. */
@@ -57,7 +57,7 @@ export interface LocalReleaseOptions {
   readonly ca?: string;
 }
 
-const NOBODY: Pick<AuthorizationBook, 'current'> = {
+const NOBODY: Pick<AuthorizationStore, 'current'> = {
   current: ({ target }) => Promise.resolve(unauthorized(target)),
 };
 

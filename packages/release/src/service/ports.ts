@@ -1,5 +1,5 @@
 import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
-import type { AuthorizationBook } from '../authorization/store.ts';
+import type { AuthorizationStore } from '../authorization/store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -38,7 +38,7 @@ export interface ReleaseServicePorts {
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;
-  readonly authorizations: Pick<AuthorizationBook, 'current'>;
+  readonly authorizations: Pick<AuthorizationStore, 'current'>;
   /** Builds that another fleet sealed, or this one before. */
   readonly builds: CarriedBuilds;
   /** The authority's key; it signs provenance. */

@@ -28,7 +28,7 @@ import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RoutedClient } from './routed-client.ts';
 import type { ServingRoute } from './serving-route.ts';
-import type { SettingsBook } from './settings-cache.ts';
+import type { SettingsCache } from './settings-cache.ts';
 import { RouteShare } from './share.ts';
 import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
@@ -43,7 +43,7 @@ export interface RouteSurroundings {
   readonly timers: Timers;
   readonly log: Log;
   readonly observations: Observations;
-  readonly settings?: SettingsBook;
+  readonly settings?: SettingsCache;
   readonly drained: (route: string, member: RouteMember) => void;
   /** Faults of our own have begun to repeat on a route, or are over. */
   readonly faults: () => void;
@@ -65,7 +65,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly share: RouteShare = new RouteShare(this);
   readonly #longHold: LongHold;
   readonly #drained: RouteSurroundings['drained'];
-  readonly #settings: SettingsBook | undefined;
+  readonly #settings: SettingsCache | undefined;
   readonly clock: Clock;
   #served: Snapshot | null = null;
   #staged: Snapshot | null = null;

@@ -25,7 +25,7 @@ const MAINTENANCE_PAGE = Buffer.from(`<!doctype html>
 `);
 
 /** The settings of each target's route, as their files were last read. */
-export class SettingsBook {
+export class SettingsCache {
   readonly #directory: string;
   readonly #accessLog: AccessLog;
   readonly #log: Log;

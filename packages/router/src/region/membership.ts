@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { faultOf } from '../state/keeper.ts';
 import { privateAddress } from './address.ts';
-import type { RegionGround, RouterRegion } from './region.ts';
+import type { RegionContext, RouterRegion } from './region.ts';
 import { RegionFile } from './region-file.ts';
 import { REGION_SCHEMA, type RegionState, type RouterIdentity } from './schema.ts';
 
@@ -9,9 +9,9 @@ import { REGION_SCHEMA, type RegionState, type RouterIdentity } from './schema.t
 export class Membership {
   region: RouterRegion | null = null;
   readonly file: RegionFile;
-  readonly #ground: RegionGround;
+  readonly #ground: RegionContext;
 
-  constructor(stateFile: string, ground: RegionGround) {
+  constructor(stateFile: string, ground: RegionContext) {
     this.#ground = ground;
     this.file = new RegionFile(stateFile, () => this.region?.state ?? null);
   }

@@ -12,7 +12,7 @@ import type { PeerRouter } from './peer-router.ts';
 import type { TableEntry } from './schema.ts';
 import { decideWay, type Self, whereaboutsOf } from './table.ts';
 
-export interface RouteGround extends Pick<RouteSurroundings, 'timers' | 'log'> {
+export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> {
   readonly places: Places;
   readonly lanes: Lanes;
   /** The routes that this machine's own deployments have staged. */
@@ -26,7 +26,7 @@ export interface RouteGround extends Pick<RouteSurroundings, 'timers' | 'log'> {
  */
 export class RegionRoute {
   route: LiveRoute;
-  readonly #ground: RouteGround;
+  readonly #ground: RouteContext;
   readonly #peerAt: (address: string) => PeerRouter;
   #wanted: RouteContract | null = null;
   /** The last of the wanted contracts that could be served here. */
@@ -37,7 +37,7 @@ export class RegionRoute {
   #withdrawRetry: (() => void) | null = null;
   #ended = false;
 
-  constructor(service: string, ground: RouteGround, peerAt: (address: string) => PeerRouter) {
+  constructor(service: string, ground: RouteContext, peerAt: (address: string) => PeerRouter) {
     this.#ground = ground;
     this.#peerAt = peerAt;
     this.route = ground.newRoute(service, service);

@@ -6,7 +6,7 @@ import { challengeSchema, type PendingChallenge } from '../tls/acme.ts';
 import { privateAddress } from './address.ts';
 import { PeerRouter } from './peer-router.ts';
 import { RegionPort } from './region-port.ts';
-import { RegionRoute, type RouteGround } from './region-route.ts';
+import { RegionRoute, type RouteContext } from './region-route.ts';
 import {
   type EdgeOrder,
   type News,
@@ -25,7 +25,7 @@ import { decideHeard, decideRemoved, decideSet, decideWay, type Self, whereabout
 import { type PeerReply, PeerWire } from './wire.ts';
 
 /** What a region needs of its router. */
-export interface RegionGround extends RouteGround, Pick<RouteSurroundings, 'clock'> {
+export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'clock'> {
   readonly inheritance: Inheritance;
   readonly emit: (heard: StampHeard) => void;
 }
@@ -33,7 +33,7 @@ export interface RegionGround extends RouteGround, Pick<RouteSurroundings, 'cloc
 /** The router as a member of a region: its table of homes, the routes that follow it, and the other routers. */
 export class RouterRegion {
   port: RegionPort | null = null;
-  readonly #ground: RegionGround;
+  readonly #ground: RegionContext;
   readonly #changed: () => void;
   readonly #entries = new Map<string, TableEntry>();
   readonly #routes = new Map<string, RegionRoute>();
@@ -44,7 +44,7 @@ export class RouterRegion {
   #peers: readonly RegionPeer[];
 
   /** Requests go the table's way at once; nothing listens before `join`. `changed`: `state` is another. */
-  constructor(ground: RegionGround, state: RegionState, changed: () => void) {
+  constructor(ground: RegionContext, state: RegionState, changed: () => void) {
     this.#ground = ground;
     this.#changed = changed;
     this.#identity = state.identity;

@@ -16,7 +16,7 @@ import { causesOf } from '../incidents/causes.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import type { Versioned } from '../journal.ts';
 import { applyPersist, mutationsOf } from './apply.ts';
-import { Teller } from './event-publisher.ts';
+import { EventPublisher } from './event-publisher.ts';
 import { FirstWrites } from './first-writes.ts';
 import { RestartController } from './restart-controller.ts';
 import { standingOf } from './standing.ts';
@@ -37,7 +37,7 @@ export class TargetActor {
   record: Versioned<TargetRecord> | null = null;
   readonly runs = new Map<string, TransactionRun>();
   readonly restarts: RestartController;
-  readonly #teller: Teller;
+  readonly #publisher: EventPublisher;
   readonly #firstWrites = new FirstWrites();
   /** What is amiss beside what transactions and continuity say. */
   readonly #faults = new Map<IncidentCode, string>();
@@ -50,7 +50,7 @@ export class TargetActor {
     this.#core = core;
     this.target = target;
     this.restarts = new RestartController(core, this);
-    this.#teller = new Teller(core, target);
+    this.#publisher = new EventPublisher(core, target);
   }
 
   /** The transaction at the head of the queue. */
@@ -73,7 +73,7 @@ export class TargetActor {
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void {
     this.record = record;
     this.runs.set(transaction.value.id, new TransactionRun(transaction.value, transaction.generation));
-    this.#teller.began(transaction.value);
+    this.#publisher.began(transaction.value);
     this.#again();
   }
 
@@ -197,7 +197,7 @@ export class TargetActor {
     if (fault instanceof StoreFault && fault.code === 'store-full') {
       // Otherwise a command would go on showing what it waited for before.
       const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
-      for (const run of this.runs.values()) this.#teller.waits(run, forRoom, moment(this.#core.ports.clock));
+      for (const run of this.runs.values()) this.#publisher.waits(run, forRoom, moment(this.#core.ports.clock));
     }
     this.#report();
     this.#stale = true;
@@ -221,7 +221,7 @@ export class TargetActor {
       const run = this.runs.get(id);
       if (run === undefined) this.runs.set(id, new TransactionRun(held.value, held.generation));
       else if (run.generation !== held.generation) {
-        this.#teller.missed(run, held.value);
+        this.#publisher.missed(run, held.value);
         run.tx = held.value;
         run.generation = held.generation;
         run.dropReadings();
@@ -232,7 +232,7 @@ export class TargetActor {
   /** A transaction that has left, which a lost answer of the store told nobody. */
   async #missed(run: TransactionRun): Promise<void> {
     const held = await this.#core.journal.read('transaction', run.tx.id);
-    if (held !== null) this.#teller.missed(run, held.value);
+    if (held !== null) this.#publisher.missed(run, held.value);
     this.#drop(run.tx.id);
     this.#core.concluded(this.target);
   }
@@ -262,7 +262,7 @@ export class TargetActor {
     if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
     if (evidence.machine !== this.#core.machines?.of(this.target)?.evidence) return this.#again();
     const decision = this.#core.decide(run.tx, evidence);
-    this.#teller.reached(run, decision, evidence.now);
+    this.#publisher.reached(run, decision, evidence.now);
     switch (decision.kind) {
       case 'persist':
         return this.#persist(run, this.#core.disks?.explainFailure(decision) ?? decision, evidence);
@@ -308,9 +308,9 @@ export class TargetActor {
     run.tx = applied.tx;
     run.generation = result.generations[0] ?? run.generation;
     this.record = { value: applied.target, generation: result.generations[1] ?? record.generation };
-    this.#teller.waits(run, null, now);
+    this.#publisher.waits(run, null, now);
     if (before.state.phase !== applied.tx.state.phase) run.effects.abandonLong();
-    this.#teller.persisted(run, before, decision, now);
+    this.#publisher.persisted(run, before, decision, now);
     if (applied.tx.ended) this.#drop(run.tx.id);
     if (decision.forgets === true) this.record = null;
     if (decision.leaves !== undefined) {
@@ -335,7 +335,7 @@ export class TargetActor {
   carryOut(run: TransactionRun, key: string): Promise<void> {
     return run.effects.carryOut(this.#core, key, {
       target: this.target,
-      progress: (note) => this.#teller.progress(run.tx.id, note),
+      progress: (note) => this.#publisher.progress(run.tx.id, note),
       onAnswer: ({ effect, outcome }) => {
         if (changesTheWorld(effect, { outcome })) run.dropReadings();
         else if (effect.kind === 'swap') moveInReadings(run, effect);
@@ -345,7 +345,7 @@ export class TargetActor {
   }
 
   #wait(run: TransactionRun, decision: Wait): void {
-    this.#teller.waits(run, this.#core.disks?.explainWait(decision) ?? decision, moment(this.#core.ports.clock));
+    this.#publisher.waits(run, this.#core.disks?.explainWait(decision) ?? decision, moment(this.#core.ports.clock));
     run.clearTimer();
     const due = [decision.wakeAtMs, decision.untilMs].filter((atMs) => atMs !== null);
     if (due.length === 0) return;

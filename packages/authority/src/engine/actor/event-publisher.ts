@@ -17,7 +17,7 @@ const HANDOVER: readonly Phase[] = [
 ];
 
 /** Tells whoever listens what the transactions of one target do. Nothing is decided by it. */
-export class Teller {
+export class EventPublisher {
   readonly #core: EngineCore;
   readonly #target: string;
 

@@ -4,7 +4,7 @@ import { decideContinuity } from '../../decisions/restart/continuity.ts';
 import { type EngineOptions, type EnginePorts, type FleetPorts, fleetPortsOf } from '../../ports/engine-ports.ts';
 import type { Command, EngineEvent, OperationReceipt } from '../api.ts';
 import type { EngineCore } from '../core.ts';
-import { IncidentBook } from '../incidents/incident-tracker.ts';
+import { IncidentTracker } from '../incidents/incident-tracker.ts';
 import { takeIn } from '../intake/intake.ts';
 import { Journal } from '../journal.ts';
 import { Library } from '../library.ts';
@@ -88,7 +88,7 @@ export class Stepper {
       ports,
       journal,
       library: new Library(journal),
-      incidents: new IncidentBook(ports, journal, emit, fault, false),
+      incidents: new IncidentTracker(ports, journal, emit, fault, false),
       reader: { ports, options, journal, linkDown: () => false, standing: async () => [] },
       get stopped() {
         return hasWritten;

@@ -17,7 +17,7 @@ const ASK_AGAIN: ReadonlySet<string> = new Set(['intake-uncertain', 'fleet-endin
 type Held = Versioned<BatchRecord>;
 
 /** Follows `decideBatch` for every batch that is not closed, each in turns of its own. Only the records survive. */
-export class BatchBook implements BatchesApi {
+export class BatchRunner implements BatchesApi {
   readonly #core: EngineCore;
   readonly #decide: typeof decideBatch;
   #submit: EngineApi['submit'];

@@ -9,21 +9,21 @@ import { isAfterBoot, type TransactionRecord } from '../../records/transaction.t
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 import { inSlices } from '../in-slices.ts';
-import type { ReplicaBook } from '../replicas/replica-coordinator.ts';
+import type { ReplicaCoordinator } from '../replicas/replica-coordinator.ts';
 import { ExternalProbes } from './external-probes.ts';
 
 /** Reads other targets for the gates of a transaction, and wakes it when one of those changes. */
-export class GraphBook {
+export class GraphReader {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;
-  readonly #replicas: ReplicaBook;
+  readonly #replicas: ReplicaCoordinator;
   readonly #probes: ExternalProbes;
   readonly #neighbours = new Neighbours();
   #indexing: Promise<void> | null = null;
   /** By target: who has read it, and how it stood then. */
   readonly #watched = new Map<string, { readonly mark: string; readonly readers: Set<string> }>();
 
-  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>, replicas: ReplicaBook) {
+  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>, replicas: ReplicaCoordinator) {
     this.#core = core;
     this.#replicas = replicas;
     this.#actors = actors;

@@ -60,7 +60,7 @@ interface Kept {
  * its end was taken: what a daemon that died had not told, the next one tells. Written beside the targets' own
  * progress, which never waits for it.
  */
-export class IncidentBook {
+export class IncidentTracker {
   readonly #ports: FleetPorts;
   readonly #journal: Journal;
   readonly #emit: (event: EngineEvent) => void;

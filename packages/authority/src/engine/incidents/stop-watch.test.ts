@@ -21,7 +21,7 @@ import { makeStopDirectory, writeStop } from '../../stops/write.ts';
 import type { EngineCore } from '../core.ts';
 import { Journal } from '../journal.ts';
 import type { Causes } from './incident-tracker.ts';
-import { StopBook } from './stop-watch.ts';
+import { StopWatch } from './stop-watch.ts';
 
 const UID = process.geteuid?.() ?? 0;
 const STEWARD = UID === 0 ? 1 : UID;
@@ -65,7 +65,7 @@ async function bench(t: TestContext) {
     assert.deepEqual(faults, []);
   });
 
-  const daemon = (): Pick<StopBook, 'stop' | 'removing'> => {
+  const daemon = (): Pick<StopWatch, 'stop' | 'removing'> => {
     let over = false;
     const uidOf = async (login: string) => (login === 'grace' ? seen(STEWARD) : absent);
     const places = { state, uid: UID, uidOf, owner: 'ada' };
@@ -87,7 +87,7 @@ async function bench(t: TestContext) {
         },
       },
     } as unknown as EngineCore;
-    const book = new StopBook(core, (target) => {
+    const book = new StopWatch(core, (target) => {
       changed.push(target);
       happened();
     });

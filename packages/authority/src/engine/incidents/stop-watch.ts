@@ -23,7 +23,7 @@ const idOf = ({ kind, target, steward }: StopName): string => `${kind}:${target}
  * Brings every freeze and hold that was engaged or cleared into the history, whoever wrote it and whether or not a
  * daemon ran. It decides nothing: whether a stop holds is read from its file at each step (I8).
  */
-export class StopBook {
+export class StopWatch {
   readonly #core: EngineCore;
   /** The target whose stops changed, or all of them. */
   readonly #changed: (target: string) => void;

@@ -10,7 +10,7 @@ import type { EngineCore } from '../core.ts';
 import { JobRunner } from './job-runner.ts';
 
 /** The jobs of the fleet. A target that has none costs nothing here. */
-export class JobBook {
+export class JobScheduler {
   readonly #core: EngineCore;
   /** With what each saw of its target last. */
   readonly #runners = new Map<TargetActor, { readonly runner: JobRunner; seen: string }>();

@@ -8,7 +8,7 @@ import { WHOLE_FLEET } from '../../stops/record.ts';
 import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
 import { guardsOf, whyChanged } from '../intake/preconditions.ts';
 import type { Versioned } from '../journal.ts';
-import { ReleaseBook } from './release-registry.ts';
+import { ReleaseRegistry } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
 import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts';
 import { type LifeContext, replace } from './replace.ts';
@@ -19,7 +19,7 @@ const PAUSE_MS = 500;
 
 /** The commands about the life of builds, and what finishes them. While no build is barred, a turn costs nothing. */
 export class ReleaseDesk implements ReleasesApi {
-  readonly book: ReleaseBook;
+  readonly book: ReleaseRegistry;
   readonly takeOffs: TakeOffs;
   readonly #at: LifeContext;
   readonly #started = Promise.withResolvers<void>();
@@ -30,7 +30,7 @@ export class ReleaseDesk implements ReleasesApi {
   readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
 
   constructor(around: Omit<LifeContext, 'book'>) {
-    this.book = new ReleaseBook(around.core, (build) => this.#changed(build));
+    this.book = new ReleaseRegistry(around.core, (build) => this.#changed(build));
     this.#at = { ...around, book: this.book };
     this.takeOffs = new TakeOffs(around.core, this.book);
   }

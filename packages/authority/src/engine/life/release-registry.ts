@@ -16,7 +16,7 @@ import type { FleetPorts } from '../../ports/engine-ports.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { askedEntry } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { IncidentBook } from '../incidents/incident-tracker.ts';
+import type { IncidentTracker } from '../incidents/incident-tracker.ts';
 import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
 import type { Library } from '../library.ts';
 
@@ -25,7 +25,7 @@ export interface LifeCore {
   readonly ports: FleetPorts;
   readonly journal: Journal;
   readonly library: Library;
-  readonly incidents: IncidentBook;
+  readonly incidents: IncidentTracker;
   readonly machines?: { of(target: string): { readonly evidence: MachineEvidence } | null };
   readonly stopped: boolean;
   fault(fault: unknown, target: string): void;
@@ -35,7 +35,7 @@ export interface LifeCore {
 const PAUSE_MS = 500;
 
 /** The `release` records, all in memory, so that no decision reads one. The store checks them in every commit. */
-export class ReleaseBook {
+export class ReleaseRegistry {
   readonly #core: LifeCore;
   readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
   readonly #onChange: (build: Digest) => void;

@@ -8,13 +8,13 @@ import { isInStages } from '../../records/transaction.ts';
 import type { EngineApi } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import type { RolloutsApi } from '../rollout/rollouts-api.ts';
-import type { ReleaseBook } from './release-registry.ts';
+import type { ReleaseRegistry } from './release-registry.ts';
 import type { Actors } from './release-views.ts';
 import type { ReleaseView } from './releases-api.ts';
 
 export interface LifeContext {
   readonly core: EngineCore;
-  readonly book: ReleaseBook;
+  readonly book: ReleaseRegistry;
   readonly actors: Actors;
   readonly submit: EngineApi['submit'];
   readonly rollouts: () => RolloutsApi;

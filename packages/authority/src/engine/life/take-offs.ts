@@ -8,7 +8,7 @@ import { askedEntry, type Requester, requesterIn } from '../../records/requester
 import { flipsOf, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
-import type { LifeCore, ReleaseBook } from './release-registry.ts';
+import type { LifeCore, ReleaseRegistry } from './release-registry.ts';
 
 /** The actor of a target. */
 interface Host {
@@ -29,12 +29,12 @@ type Wish = Requester & { readonly plan: Digest };
  */
 export class TakeOffs {
   readonly #core: LifeCore;
-  readonly #book: ReleaseBook;
+  readonly #book: ReleaseRegistry;
   readonly #wishes = new Map<string, Wish>();
   /** Targets that have the incident. */
   readonly #reported = new Set<string>();
 
-  constructor(core: LifeCore, book: ReleaseBook) {
+  constructor(core: LifeCore, book: ReleaseRegistry) {
     this.#core = core;
     this.#book = book;
   }

@@ -15,7 +15,7 @@ import { prepareArrival } from './prepare-arrival.ts';
 import { recordDelivery } from './record-delivery.ts';
 
 /** The engine's side of a region's moves: takes them in, and answers when they have come far enough. */
-export class MoveBook implements MovesApi {
+export class MoveCoordinator implements MovesApi {
   readonly #core: EngineCore;
   readonly #actorOf: (target: string) => TargetActor;
   readonly #listeners = new Set<(target: string) => void>();

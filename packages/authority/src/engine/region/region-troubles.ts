@@ -1,10 +1,10 @@
 import { catalogue, isCode } from '@idunn/kernel';
 import { INCIDENT_CODES, type IncidentCode } from '../../model/incident-code.ts';
-import type { Causes, IncidentBook } from '../incidents/incident-tracker.ts';
+import type { Causes, IncidentTracker } from '../incidents/incident-tracker.ts';
 import type { RegionTrouble } from './moves-api.ts';
 
 /** Takes the whole list of a region's troubles each time, and keeps the incidents of their subjects in step. */
-export function troubleReporter(incidents: Pick<IncidentBook, 'report'>): (all: readonly RegionTrouble[]) => void {
+export function troubleReporter(incidents: Pick<IncidentTracker, 'report'>): (all: readonly RegionTrouble[]) => void {
   let reported: readonly string[] = [];
   return (all) => {
     const bySubject = Map.groupBy(all, ({ subject }) => subject);

@@ -21,7 +21,7 @@ interface Surroundings {
 }
 
 /** Joins the actors of a target's replicas: it carries orders to the further ones, and their news back. */
-export class ReplicaBook implements ReplicaPort {
+export class ReplicaCoordinator implements ReplicaPort {
   readonly #core: EngineCore;
   readonly #around: Surroundings;
   readonly #cores = new Map<string, EngineCore>();

@@ -13,7 +13,7 @@ import type { RolloutState, RolloutsApi, RolloutView, Steering, SteeringReceipt 
 import { steer } from './steer.ts';
 
 /** Shows rollouts, and takes the operators' words about them. The targets' actors carry them out. */
-export class RolloutBook implements RolloutsApi {
+export class RolloutControl implements RolloutsApi {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;
 

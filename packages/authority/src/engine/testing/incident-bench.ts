@@ -10,7 +10,7 @@ import { FakeTime } from '@idunn/kernel/testing';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
 import { incidentSchema } from '../../records/incident.ts';
 import type { EngineEvent, IncidentEvent } from '../api.ts';
-import { IncidentBook } from '../incidents/incident-tracker.ts';
+import { IncidentTracker } from '../incidents/incident-tracker.ts';
 import { Journal } from '../journal.ts';
 
 /** No step of a daemon that died is taken any more, and none of its questions is answered. */
@@ -90,7 +90,7 @@ export function incidentBench() {
     };
     const fresh = (prefix: string): string => `${prefix}-${(ids += 1)}`;
     const ports = { clock: time.clock, timers: time, ids: { fresh } } as unknown as FleetPorts;
-    const book = new IncidentBook(ports, new Journal(store), hear, (fault) => faults.push(fault), keepsEnds);
+    const book = new IncidentTracker(ports, new Journal(store), hear, (fault) => faults.push(fault), keepsEnds);
     return {
       book,
       get died() {

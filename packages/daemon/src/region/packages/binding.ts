@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BindingDocument, parseBinding, rebasedText } from '@idunn/release';
-import type { Ground } from '../../context.ts';
+import type { DaemonContext } from '../../context.ts';
 import { admitBindings } from '../../fleet/admit-bindings.ts';
 import { admittedDossier } from '../../verify/dossier.ts';
 import { keepText, readText } from './files.ts';
@@ -9,13 +9,16 @@ import { changeInventory, readInventory, withBinding } from './inventory.ts';
 import type { PackageManifest } from './manifest.ts';
 
 /** A package's binding as it reads on this machine. Refused where the name is that of a service of its own. */
-export async function arrivingBinding(ground: Ground, manifest: PackageManifest): Promise<Outcome<BindingDocument>> {
-  const { fleet } = ground.fleet.last;
+export async function arrivingBinding(
+  context: DaemonContext,
+  manifest: PackageManifest,
+): Promise<Outcome<BindingDocument>> {
+  const { fleet } = context.fleet.last;
   const { target } = manifest.plan;
   const own = fleet.bindings.get(target);
   const file = own?.document.file ?? join(fleet.root, 'bindings', `${target}.toml`);
   const conflict = (reason: string): Outcome<never> => refused(refusal('binding-conflict', reason));
-  const running = await admittedDossier(ground.store, target);
+  const running = await admittedDossier(context.store, target);
   if (running !== null && running.plan.region === undefined) {
     return conflict(`This machine runs a ${target} that is no service of the region.`);
   }
@@ -31,28 +34,28 @@ export async function arrivingBinding(ground: Ground, manifest: PackageManifest)
  * the same: an edit that was never deployed must not stop a failover.
  */
 export async function placeBinding(
-  ground: Ground,
+  context: DaemonContext,
   manifest: PackageManifest,
   when: 'if-missing' | 'if-unedited',
 ): Promise<Outcome<'placed' | 'kept'>> {
   const { target } = manifest.plan;
-  const { state } = ground.directories;
-  await ground.fleet.read();
-  const bound = await arrivingBinding(ground, manifest);
+  const { state } = context.directories;
+  await context.fleet.read();
+  const bound = await arrivingBinding(context, manifest);
   if (!bound.ok) return bound;
   const { document, digest } = bound.value;
   const isThere = (await readText(document.file)) !== null;
-  if (isThere && (when === 'if-missing' || (await isEdited(ground, target)))) return ok('kept');
+  if (isThere && (when === 'if-missing' || (await isEdited(context, target)))) return ok('kept');
   await changeInventory(state, target, (inventory) => withBinding(inventory, digest));
   if (await keepText(document.file, document.text, 'public')) {
-    ground.log.info({ part: 'packages', target }, `wrote ${document.file} from a package`);
+    context.log.info({ part: 'packages', target }, `wrote ${document.file} from a package`);
   }
-  const admitted = await admitBindings(ground);
+  const admitted = await admitBindings(context);
   return admitted.ok ? ok('placed') : admitted;
 }
 
 /** Whether the binding, as it was last read, is in no package. A faulty one is in none. */
-export async function isEdited({ fleet, directories }: Ground, target: string): Promise<boolean> {
+export async function isEdited({ fleet, directories }: DaemonContext, target: string): Promise<boolean> {
   const own = fleet.last.fleet.bindings.get(target);
   return own === undefined || !(await readInventory(directories.state, target)).bindings.includes(own.digest);
 }

@@ -22,11 +22,11 @@ async function ownPair(files: Pair['files'], carried: Carried | null): Promise<s
 
 /** The certificates that the routes of these plans are served with. */
 export async function gatherCertificates(
-  { ground, drivers }: PackagesOptions,
+  { context, drivers }: PackagesOptions,
   plans: readonly Plan[],
   carried: Carried | null,
 ): Promise<Pick<Bundle, 'pairs' | 'acme'>> {
-  const { root } = ground.fleet.last.fleet;
+  const { root } = context.fleet.last.fleet;
   const routes = plans.flatMap(({ route }) => route ?? []);
   const pairs: Pair[] = [];
   for (const files of routes.flatMap(({ tls }) => tls?.certificates ?? [])) {
@@ -44,13 +44,13 @@ export async function gatherCertificates(
 }
 
 /** Puts a bundle's certificates where this machine's router reads them. Files that were renewed here go first. */
-export async function placeCertificates(site: PackagesOptions, service: string, carried: Carried): Promise<void> {
-  const { ground, drivers } = site;
+export async function placeCertificates(options: PackagesOptions, service: string, carried: Carried): Promise<void> {
+  const { context, drivers } = options;
   if (carried.receivedMs === null) return;
   const changes: boolean[] = [];
   for (const { source, files, pem } of carried.bundle.pairs) {
-    const own = await ownPair(rebased(files, ANY_FLEET, ground.fleet.last.fleet.root), carried);
-    changes.push(await keepText(filesOf(ground.directories.state, service).pair(source), own ?? pem));
+    const own = await ownPair(rebased(files, ANY_FLEET, context.fleet.last.fleet.root), carried);
+    changes.push(await keepText(filesOf(context.directories.state, service).pair(source), own ?? pem));
   }
   for (const { name, pem } of carried.bundle.acme) changes.push(await drivers.acme.take(name, pem));
   if (changes.includes(true)) await drivers.router.reloadCertificates();

@@ -13,16 +13,16 @@ import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
  * Lets the packages go that are not the last used, and whose release no rollback could ask for. A release that has run
  * here is the engine's to collect; its package goes after it.
  */
-export async function collectPackages(site: PackagesOptions, service: string, kept = PACKAGES_KEPT): Promise<void> {
-  const { state } = site.ground.directories;
+export async function collectPackages(options: PackagesOptions, service: string, kept = PACKAGES_KEPT): Promise<void> {
+  const { state } = options.context.directories;
   const { held } = await readInventory(state, service);
-  const claimed = kept === 0 ? undefined : claimOf(site, service)?.release;
+  const claimed = kept === 0 ? undefined : claimOf(options, service)?.release;
   const old = held.slice(kept).filter((one) => one.package !== claimed);
   const gone: HeldPackage[] = [];
   if (old.length > 0) {
-    const mover = await site.drivers.mover();
+    const mover = await options.drivers.mover();
     const run = new Set(
-      (await listRecords(site.ground.store, 'incarnation', service)).map(({ release }) => release.release),
+      (await listRecords(options.context.store, 'incarnation', service)).map(({ release }) => release.release),
     );
     for (const one of old) {
       for (const release of one.releases) if (!run.has(release)) await mover.discard(release);
@@ -41,21 +41,21 @@ export async function collectPackages(site: PackagesOptions, service: string, ke
  * The home deletes the builds that are older than `keep`, and that neither it nor the claim needs. Manifests are small,
  * and say the schema of an old copy, so they stay until the service is removed.
  */
-export async function cleanBucket(site: PackagesOptions, service: string): Promise<Outcome<unknown>> {
-  const { ground, bucket } = site;
-  const claim = claimOf(site, service);
-  const keepMs = ground.fleet.last.fleet.region?.keepMs;
-  if (claim === undefined || keepMs === undefined || !isHome(site, service)) return ok(null);
-  const { held } = await readInventory(ground.directories.state, service);
+export async function cleanBucket(options: PackagesOptions, service: string): Promise<Outcome<unknown>> {
+  const { context, bucket } = options;
+  const claim = claimOf(options, service);
+  const keepMs = context.fleet.last.fleet.region?.keepMs;
+  if (claim === undefined || keepMs === undefined || !isHome(options, service)) return ok(null);
+  const { held } = await readInventory(context.directories.state, service);
   const isRemoved = claim.wanted === 'removed';
   const needed = new Set<string>();
   for (const release of isRemoved ? [] : [claim.release, ...held.map((one) => one.package)]) {
-    const text = await readText(filesOf(ground.directories.state, service).manifest(release));
+    const text = await readText(filesOf(context.directories.state, service).manifest(release));
     // Without the manifest, nobody can say which build it needs (I10).
     if (text === null) return ok(null);
     needed.add(PACKAGE_KEYS.build(service, manifestIn(text).build));
   }
-  const beforeMs = ground.machine.clock.wallMs() - keepMs;
+  const beforeMs = context.machine.clock.wallMs() - keepMs;
   for (const prefix of [PACKAGE_KEYS.builds(service), ...(isRemoved ? [PACKAGE_KEYS.manifests(service)] : [])]) {
     const listed = required(prefix, await bucket.list(prefix));
     if (!listed.ok) return listed;
@@ -67,21 +67,21 @@ export async function cleanBucket(site: PackagesOptions, service: string): Promi
 }
 
 /** Deletes what is kept of a service that was removed, or has left the region. Its directory goes last. */
-export async function forgetService(site: PackagesOptions, service: string): Promise<Outcome<unknown>> {
-  const { ground, bucket } = site;
-  const { state } = ground.directories;
+export async function forgetService(options: PackagesOptions, service: string): Promise<Outcome<unknown>> {
+  const { context, bucket } = options;
+  const { state } = context.directories;
   const { directory } = filesOf(state, service);
   if ((await namesIn(directory)).length === 0) return ok(null);
-  const removed = isHome(site, service) ? await bucket.remove([SECRETS_PREFIX + service]) : ok(null);
+  const removed = isHome(options, service) ? await bucket.remove([SECRETS_PREFIX + service]) : ok(null);
   if (!removed.ok) return removed;
-  await collectPackages(site, service, 0);
-  const bound = (await ground.fleet.read()).fleet.bindings.get(service);
-  const isStandby = !isHome(site, service) && (await readRecord(ground.store, 'target', service)) === null;
-  if (isStandby && bound !== undefined && !(await isEdited(ground, service))) {
-    await ground.secrets.removeAll(service, { actor: 'region', tenant: 'local' });
+  await collectPackages(options, service, 0);
+  const bound = (await context.fleet.read()).fleet.bindings.get(service);
+  const isStandby = !isHome(options, service) && (await readRecord(context.store, 'target', service)) === null;
+  if (isStandby && bound !== undefined && !(await isEdited(context, service))) {
+    await context.secrets.removeAll(service, { actor: 'region', tenant: 'local' });
     await removeTree(bound.document.file);
-    await ground.fleet.read();
-    await ground.keyring.remove(service);
+    await context.fleet.read();
+    await context.keyring.remove(service);
   }
   await removeTree(directory);
   return ok(null);

@@ -1,11 +1,11 @@
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket, Claim, RegionMember } from '@idunn/region';
-import type { Ground } from '../../context.ts';
+import type { DaemonContext } from '../../context.ts';
 import type { Drivers } from '../../drivers.ts';
 import { NotKept } from './files.ts';
 
 export interface PackagesOptions {
-  readonly ground: Ground;
+  readonly context: DaemonContext;
   readonly drivers: Pick<Drivers, 'mover' | 'readSecret'> & {
     readonly acme: Pick<Drivers['acme'], 'text' | 'take'>;
     readonly router: Pick<Drivers['router'], 'reloadCertificates'>;
@@ -19,10 +19,10 @@ export interface PackagesOptions {
 export const claimOf = ({ claims }: PackagesOptions, service: string) =>
   claims().find((claim) => claim.service === service);
 
-export const ownName = ({ ground }: PackagesOptions): string => ground.fleet.last.fleet.region?.machine ?? '';
+export const ownName = ({ context }: PackagesOptions): string => context.fleet.last.fleet.region?.machine ?? '';
 
-export const isHome = (site: PackagesOptions, service: string): boolean =>
-  claimOf(site, service)?.home?.member === ownName(site);
+export const isHome = (options: PackagesOptions, service: string): boolean =>
+  claimOf(options, service)?.home?.member === ownName(options);
 
 export const unreachable = (doing: string, because: string): Outcome<never> =>
   refused(refusal('bucket-unreachable', `${doing}: ${because}.`));

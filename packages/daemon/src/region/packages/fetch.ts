@@ -12,24 +12,24 @@ export async function keptManifest(state: string, service: string, release: Dige
 
 /** A package's manifest. It is verified once, and kept with the secrets and certificates that go with it. */
 export async function fetchManifest(
-  site: PackagesOptions,
+  options: PackagesOptions,
   service: string,
   release: Digest,
 ): Promise<Outcome<PackageManifest>> {
-  const { state } = site.ground.directories;
+  const { state } = options.context.directories;
   const kept = await keptManifest(state, service, release);
   if (kept !== null) return ok(kept);
   const key = PACKAGE_KEYS.manifest(service, release);
-  const object = required(key, await site.bucket.get(key));
+  const object = required(key, await options.bucket.get(key));
   if (!object.ok) return object;
   const text = Buffer.from(object.value.bytes).toString();
   const manifest = openManifest(text, service, release);
   if (!manifest.ok) return manifest;
-  const received = await receiveSecrets(site, service);
+  const received = await receiveSecrets(options, service);
   if (!received.ok) return received;
   // A machine that was set up anew has another key. The service's home then vouches, under the region key.
   const isVouched = (await readCarried(state, service))?.bundle.packages.includes(release) === true;
-  if (!isVouched && site.members().every((member) => member.key !== manifest.value.signer)) {
+  if (!isVouched && options.members().every((member) => member.key !== manifest.value.signer)) {
     return refused(refusal('package-damaged', `No member of the region signed the package ${release} of ${service}.`));
   }
   await keepText(filesOf(state, service).manifest(release), text);

@@ -12,15 +12,15 @@ type Content = Omit<Bundle, 'stamp' | 'by'>;
  * and files are read as a restart would. A command runs only for `next`, else its value is that of the last launch.
  */
 export async function gatherBundle(
-  site: PackagesOptions,
+  options: PackagesOptions,
   service: string,
   carried: Carried | null,
   next: HeldPackage | null,
 ): Promise<Content> {
-  const { ground, drivers } = site;
-  const { root, bindings } = ground.fleet.last.fleet;
-  const { held } = await readInventory(ground.directories.state, service);
-  const admitted = await admittedDossier(ground.store, service);
+  const { context, drivers } = options;
+  const { root, bindings } = context.fleet.last.fleet;
+  const { held } = await readInventory(context.directories.state, service);
+  const admitted = await admittedDossier(context.store, service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is Plan => plan !== undefined);
   const binding = bindings.get(service)?.binding;
   const grants = withCommandSecrets([
@@ -28,7 +28,7 @@ export async function gatherBundle(
     ...(binding?.region === undefined ? [] : boundSecrets(binding)),
   ]);
   const activation = admitted?.body?.document.activation;
-  const given = activation === undefined ? null : await ground.secrets.given.of(activation);
+  const given = activation === undefined ? null : await context.secrets.given.of(activation);
   const isIn = (plan: Plan | undefined, secret: SecretGrant): boolean =>
     plan?.launch.secrets.some((one) => sourceId(one, root) === sourceId(secret, root)) === true;
 
@@ -48,5 +48,5 @@ export async function gatherBundle(
   }
   const packages = [...new Set([...(next === null ? [] : [next]), ...held].map((one) => one.package))].toSorted();
   const sorted = secrets.toSorted((a, b) => a.source.localeCompare(b.source));
-  return { packages, secrets: sorted, ...(await gatherCertificates(site, plans, carried)) };
+  return { packages, secrets: sorted, ...(await gatherCertificates(options, plans, carried)) };
 }

@@ -12,65 +12,65 @@ import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
 
 /** Makes a package runnable on this machine. Every step can be repeated, and the inventory says `isWhole` last. */
 export async function installPackage(
-  site: PackagesOptions,
+  options: PackagesOptions,
   service: string,
   release: Digest,
 ): Promise<Outcome<LocalPackage>> {
-  const { ground } = site;
-  const { state } = ground.directories;
+  const { context } = options;
+  const { state } = context.directories;
   const { held } = await readInventory(state, service);
   const known = held.find((one) => one.package === release);
-  const mover = await site.drivers.mover();
+  const mover = await options.drivers.mover();
   const present = known?.releases[0] === undefined ? null : await mover.record(known.releases[0]);
   if (known?.isWhole === true && present !== null && (await mover.fits(known.plan))) {
     if (known !== held[0]) {
       // The home has gone back to earlier settings. Its own file stays, and a file that cannot follow stops no start.
-      const earlier = isHome(site, service) ? null : await keptManifest(state, service, release);
-      if (earlier !== null) await placeBinding(ground, earlier, 'if-unedited');
+      const earlier = isHome(options, service) ? null : await keptManifest(state, service, release);
+      if (earlier !== null) await placeBinding(context, earlier, 'if-unedited');
       await changeInventory(state, service, (inventory) => withFirst(inventory, known));
     }
     return ok({ plan: known.plan, release: present });
   }
 
-  const manifest = await fetchManifest(site, service, release);
+  const manifest = await fetchManifest(options, service, release);
   if (!manifest.ok) return manifest;
-  const plan = await planHere(site, manifest.value);
+  const plan = await planHere(options, manifest.value);
   if (!plan.ok) return plan;
   const note = (sealed: Digest, isWhole: boolean): Promise<void> => {
     const releases = [...new Set([sealed, ...(known?.releases ?? [])])];
     const one: HeldPackage = { package: release, plan: plan.value, releases, isWhole };
     return changeInventory(state, service, (inventory) => withFirst(inventory, one));
   };
-  const sealed = await seal(site, manifest.value, plan.value, present, (digest) => note(digest, false));
+  const sealed = await seal(options, manifest.value, plan.value, present, (digest) => note(digest, false));
   if (!sealed.ok) return sealed;
-  const placed = await placeBinding(ground, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
+  const placed = await placeBinding(context, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
   if (!placed.ok) return placed;
   await note(sealed.value.release, true);
   return ok({ plan: plan.value, release: sealed.value });
 }
 
 /** Everything that the machine can refuse, before the build is fetched (F1). */
-async function planHere({ ground, drivers }: PackagesOptions, manifest: PackageManifest): Promise<Outcome<Plan>> {
+async function planHere({ context, drivers }: PackagesOptions, manifest: PackageManifest): Promise<Outcome<Plan>> {
   const { target } = manifest.plan;
-  const barred = whyForeign(manifest, ground.machine.user.uid);
+  const barred = whyForeign(manifest, context.machine.user.uid);
   if (barred !== null) return barred;
-  const { fleet } = await ground.fleet.read();
-  const bound = await arrivingBinding(ground, manifest);
+  const { fleet } = await context.fleet.read();
+  const bound = await arrivingBinding(context, manifest);
   if (!bound.ok) return bound;
   const theirs = { ...rebasedPlan(manifest.plan, manifest.fleetRoot, fleet.root), bindingDigest: bound.value.digest };
-  const accounts = ground.machine.user.uid === 0 ? await makeAccounts(theirs, ground.log) : ok('there');
+  const accounts = context.machine.user.uid === 0 ? await makeAccounts(theirs, context.log) : ok('there');
   if (!accounts.ok) return accounts;
-  const signer = await ground.keyring.admit(target);
+  const signer = await context.keyring.admit(target);
   if (!signer.ok) return signer;
   const plan = await (await drivers.mover()).relocate(theirs, bound.value);
   if (!plan.ok || plan.value.state === null) return plan;
   // F20: where the service has been before, a missing directory may be a disk that is not mounted.
-  if ((await readRecord(ground.store, 'target', target)) !== null) return plan;
+  if ((await readRecord(context.store, 'target', target)) !== null) return plan;
   const { root } = plan.value.state;
   return makeStateRoot(root).then(
     () => plan,
     (error: NodeJS.ErrnoException) => {
-      const remedy = `Create ${root} on this machine, and give it to ${ground.machine.user.name}.`;
+      const remedy = `Create ${root} on this machine, and give it to ${context.machine.user.name}.`;
       return refused(
         refusal('package-unfit', `The state root of ${target} cannot be made: ${error.message}.`, { remedy }),
       );

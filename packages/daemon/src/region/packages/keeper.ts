@@ -25,7 +25,7 @@ export type InTurn = <T>(service: string, work: () => Promise<Outcome<T>>) => Pr
 /** Keeps the secrets, certificates and region key of this machine in step with the bucket, and collects packages. */
 export class PackageKeeper {
   readonly key: KeyWatch;
-  readonly #site: PackagesOptions;
+  readonly #options: PackagesOptions;
   readonly #inTurn: InTurn;
   readonly #troubles = new Map<string, Trouble>();
   /** By this machine's monotonic clock: when something was last done, by what it was. */
@@ -37,9 +37,9 @@ export class PackageKeeper {
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
 
-  constructor(site: PackagesOptions, inTurn: InTurn) {
-    this.key = new KeyWatch(site);
-    this.#site = site;
+  constructor(options: PackagesOptions, inTurn: InTurn) {
+    this.key = new KeyWatch(options);
+    this.#options = options;
     this.#inTurn = inTurn;
   }
 
@@ -57,7 +57,7 @@ export class PackageKeeper {
   troubles = (): readonly Trouble[] => [...this.#troubles.values()];
 
   stored(service: string): void {
-    this.#doneMs.set(`store ${service}`, this.#site.ground.machine.clock.monotonicMs());
+    this.#doneMs.set(`store ${service}`, this.#options.context.machine.clock.monotonicMs());
   }
 
   /** Lists the bucket and looks at every service now, and answers when that is done. */
@@ -65,20 +65,20 @@ export class PackageKeeper {
     await Promise.all(this.#looks.values());
     const versions = await this.#list();
     this.key.tellIfDue();
-    await Promise.all(this.#site.claims().map(({ service }) => this.#look(service, versions)));
+    await Promise.all(this.#options.claims().map(({ service }) => this.#look(service, versions)));
   }
 
   /** A look that is at work may have read the secrets before their last change. */
   async lookAt(service: string): Promise<void> {
     await this.#looks.get(service);
-    if (isHome(this.#site, service)) await this.#look(service, null);
+    if (isHome(this.#options, service)) await this.#look(service, null);
   }
 
   #tickSoon(): void {
     if (this.#stopped) return;
-    this.#cancelTimer = this.#site.ground.machine.timers.after(TICK_MS, () => {
+    this.#cancelTimer = this.#options.context.machine.timers.after(TICK_MS, () => {
       this.#ticking = this.#tick()
-        .catch((err: unknown) => this.#site.ground.log.error({ part: 'packages', err }, 'a look failed'))
+        .catch((err: unknown) => this.#options.context.log.error({ part: 'packages', err }, 'a look failed'))
         .finally(() => this.#tickSoon());
     });
   }
@@ -87,24 +87,24 @@ export class PackageKeeper {
     const versions = this.#isDue('list', LIST_MS) ? await this.#list() : null;
     const isRound = this.#ticks++ % LOOK_TICKS === 0;
     this.key.tellIfDue();
-    for (const { service } of this.#site.claims()) {
-      if (versions !== null || (isRound && isHome(this.#site, service))) void this.#look(service, versions);
+    for (const { service } of this.#options.claims()) {
+      if (versions !== null || (isRound && isHome(this.#options, service))) void this.#look(service, versions);
     }
   }
 
   #isDue(what: string, everyMs: number): boolean {
     const isDue = this.#sinceMs(what) >= everyMs;
-    if (isDue) this.#doneMs.set(what, this.#site.ground.machine.clock.monotonicMs());
+    if (isDue) this.#doneMs.set(what, this.#options.context.machine.clock.monotonicMs());
     return isDue;
   }
 
   #sinceMs(what: string): number {
-    return this.#site.ground.machine.clock.monotonicMs() - (this.#doneMs.get(what) ?? -Infinity);
+    return this.#options.context.machine.clock.monotonicMs() - (this.#doneMs.get(what) ?? -Infinity);
   }
 
   /** The store's tag of everything that is sealed; `null` while the bucket is away. */
   async #list(): Promise<ReadonlyMap<string, string> | null> {
-    const listed = await this.#site.bucket.list(SECRETS_PREFIX);
+    const listed = await this.#options.bucket.list(SECRETS_PREFIX);
     if (listed.kind !== 'seen') return null;
     const versions = new Map(listed.value.map(({ key, version }) => [key, version]));
     const changed = versions.get(KEY_CHANGE);
@@ -119,7 +119,7 @@ export class PackageKeeper {
       this.#stopped ? Promise.resolve(ok(null)) : this.#tend(service, versions),
     )
       .then((outcome) => this.#note(service, outcome))
-      .catch((err: unknown) => this.#site.ground.log.error({ part: 'packages', err, service }, 'a look failed'))
+      .catch((err: unknown) => this.#options.context.log.error({ part: 'packages', err, service }, 'a look failed'))
       .finally(() => this.#looks.delete(service));
     this.#looks.set(service, look);
     return look;
@@ -132,36 +132,36 @@ export class PackageKeeper {
   }
 
   async #tend(service: string, versions: ReadonlyMap<string, string> | null): Promise<Outcome<unknown>> {
-    const site = this.#site;
-    const { state } = site.ground.directories;
-    const isRemoved = claimOf(site, service)?.wanted === 'removed';
+    const options = this.#options;
+    const { state } = options.context.directories;
+    const isRemoved = claimOf(options, service)?.wanted === 'removed';
     if (isRemoved && this.#sinceMs(`store ${service}`) < STORED_LATELY_MS) return ok(null);
-    if (versions !== null && this.#isDue(`clean ${service}`, CLEAN_MS)) await cleanBucket(site, service);
-    if (isRemoved) return forgetService(site, service);
+    if (versions !== null && this.#isDue(`clean ${service}`, CLEAN_MS)) await cleanBucket(options, service);
+    if (isRemoved) return forgetService(options, service);
     const known = await readCarried(state, service);
     const version = (versions === null ? known?.version : versions.get(SECRETS_PREFIX + service)) ?? null;
     const exchanged = await this.#exchange(service, version, known?.version ?? null);
     const carried = await readCarried(state, service);
-    if (carried !== null) await placeCertificates(site, service, carried);
-    if (versions !== null) await collectPackages(site, service);
+    if (carried !== null) await placeCertificates(options, service, carried);
+    if (versions !== null) await collectPackages(options, service);
     return exchanged.ok ? this.#checkBinding(service) : exchanged;
   }
 
   async #exchange(service: string, version: string | null, known: string | null): Promise<Outcome<unknown>> {
-    const site = this.#site;
-    if (!isHome(site, service)) return version === known ? ok(null) : receiveSecrets(site, service);
-    return (await isPublished(site, service, version)) ? ok(null) : publishSecrets(site, service, null);
+    const options = this.#options;
+    if (!isHome(options, service)) return version === known ? ok(null) : receiveSecrets(options, service);
+    return (await isPublished(options, service, version)) ? ok(null) : publishSecrets(options, service, null);
   }
 
   /** On the home, an edit is the next deployment. Anywhere else it would be a surprise after a move. */
   async #checkBinding(service: string): Promise<Outcome<unknown>> {
-    const { ground } = this.#site;
-    const last = (await readInventory(ground.directories.state, service)).held.find(({ isWhole }) => isWhole);
-    const manifest = last === undefined ? null : await keptManifest(ground.directories.state, service, last.package);
-    if (manifest === null || isHome(this.#site, service)) return ok(null);
-    const placed = await placeBinding(ground, manifest, 'if-missing');
-    const file = ground.fleet.last.fleet.bindings.get(service)?.document.file ?? `The binding of ${service}`;
-    if (!placed.ok || !(await isEdited(ground, service))) return placed;
+    const { context } = this.#options;
+    const last = (await readInventory(context.directories.state, service)).held.find(({ isWhole }) => isWhole);
+    const manifest = last === undefined ? null : await keptManifest(context.directories.state, service, last.package);
+    if (manifest === null || isHome(this.#options, service)) return ok(null);
+    const placed = await placeBinding(context, manifest, 'if-missing');
+    const file = context.fleet.last.fleet.bindings.get(service)?.document.file ?? `The binding of ${service}`;
+    if (!placed.ok || !(await isEdited(context, service))) return placed;
     return refused(refusal('binding-differs', `${file} is in no package of ${service}, so it is not replaced.`));
   }
 }

@@ -7,7 +7,7 @@ const LONGEST_WAIT_MS = 40_000;
 
 /** Takes a new region key from the bucket, and says when the routers are to use it. */
 export class KeyWatch {
-  readonly #site: PackagesOptions;
+  readonly #options: PackagesOptions;
   readonly #listeners = new Set<(key: RegionKey) => void>();
   /** What the routers were last told. */
   #told: RegionKey | null = null;
@@ -15,8 +15,8 @@ export class KeyWatch {
   #change: { readonly version: string; readonly fromMs: number; readonly readMs: number } | null = null;
   #next: RegionKey | null = null;
 
-  constructor(site: PackagesOptions) {
-    this.#site = site;
+  constructor(options: PackagesOptions) {
+    this.#options = options;
   }
 
   onRekey = (listener: (key: RegionKey) => void): void => void this.#listeners.add(listener);
@@ -29,14 +29,14 @@ export class KeyWatch {
   /** `version`: the store's tag of the last change. A lost key is taken from it again. */
   async listed(version: string): Promise<void> {
     if (version === this.#change?.version && (await this.#present()) !== null) return;
-    const taken = await takeNewKey(this.#site);
+    const taken = await takeNewKey(this.#options);
     if (!taken.ok) return;
-    this.#change = { version, fromMs: taken.value, readMs: this.#site.ground.machine.clock.monotonicMs() };
+    this.#change = { version, fromMs: taken.value, readMs: this.#options.context.machine.clock.monotonicMs() };
     this.#next = await this.#present();
   }
 
   tellIfDue(): void {
-    const { clock } = this.#site.ground.machine;
+    const { clock } = this.#options.context.machine;
     const [change, next] = [this.#change, this.#next];
     if (change === null || next === null || next === this.#told) return;
     if (clock.wallMs() < change.fromMs && clock.monotonicMs() - change.readMs < LONGEST_WAIT_MS) return;
@@ -45,7 +45,7 @@ export class KeyWatch {
   }
 
   async #present(): Promise<RegionKey | null> {
-    const key = await readRegionKey(this.#site.ground.directories.state);
+    const key = await readRegionKey(this.#options.context.directories.state);
     return key.ok ? key.value : null;
   }
 }

@@ -1,6 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import { boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
-import type { Ground } from '../../context.ts';
+import type { DaemonContext } from '../../context.ts';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
@@ -22,7 +22,10 @@ export async function isNewer(file: string, { receivedMs }: Carried): Promise<bo
   return receivedMs === null || ((await changedAtMs(file)) ?? 0) > receivedMs;
 }
 
-export function packagedIn({ fleet, directories: { state } }: Pick<Ground, 'fleet' | 'directories'>): PackagedFacts {
+export function packagedIn({
+  fleet,
+  directories: { state },
+}: Pick<DaemonContext, 'fleet' | 'directories'>): PackagedFacts {
   const { root, bindings } = fleet.last.fleet;
   const received = async (service: string): Promise<Carried | null> => {
     const carried = await readCarried(state, service);

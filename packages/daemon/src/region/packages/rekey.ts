@@ -34,39 +34,39 @@ export interface Rekeyed {
 const present = ({ members }: PackagesOptions) => members().filter(({ wanted }) => wanted !== 'left');
 
 /** Makes a new region key for every member that has not left. This machine takes it from the bucket as they do. */
-export async function changeKey(site: PackagesOptions, routersFromMs: number): Promise<Outcome<Rekeyed>> {
-  const { bucket, ground } = site;
+export async function changeKey(options: PackagesOptions, routersFromMs: number): Promise<Outcome<Rekeyed>> {
+  const { bucket, context } = options;
   const before = await bucket.get(KEY_CHANGE);
   if (before.kind === 'unknown') return unreachable('The key was not changed', before.because);
   // What a key that this machine has not taken yet has sealed must stay readable.
-  if (before.kind === 'seen') await take(site, before.value.bytes);
-  const members = present(site);
-  if (members.every(({ key }) => key !== ground.authority.record.publicKey)) {
+  if (before.kind === 'seen') await take(options, before.value.bytes);
+  const members = present(options);
+  if (members.every(({ key }) => key !== context.authority.record.publicKey)) {
     return unreachable('The key was not changed', "this machine has not read itself among the region's members");
   }
-  const keys = JSON.stringify([createRegionKey(), ...(await readRegionKeys(ground.directories.state))]);
+  const keys = JSON.stringify([createRegionKey(), ...(await readRegionKeys(context.directories.state))]);
   const boxes = Object.fromEntries(members.map(({ key }) => [key, sealBox(key, keys)]));
-  const signed = canonicalJson(signEnvelope({ routersFromMs, boxes }, [ground.authority.signingKey], PAYLOAD_TYPE));
+  const signed = canonicalJson(signEnvelope({ routersFromMs, boxes }, [context.authority.signingKey], PAYLOAD_TYPE));
   const condition = before.kind === 'seen' ? { version: before.value.version } : ({ absent: true } as const);
   const put = await bucket.put(KEY_CHANGE, Buffer.from(signed), condition);
   if (put.kind === 'refused') return unreachable('The key was not changed', 'another member was changing it');
   if (put.kind === 'unknown') return unreachable('It is not known whether the key was changed', put.because);
-  const taken = await take(site, Buffer.from(signed));
+  const taken = await take(options, Buffer.from(signed));
   return taken.ok ? ok({ members: members.map(({ name }) => name), routersFromMs }) : taken;
 }
 
 /** Takes the key of the last change, if it is sealed to this machine. Answers when its routers use it. */
-export async function takeNewKey(site: PackagesOptions): Promise<Outcome<number>> {
-  const found = await site.bucket.get(KEY_CHANGE);
+export async function takeNewKey(options: PackagesOptions): Promise<Outcome<number>> {
+  const found = await options.bucket.get(KEY_CHANGE);
   if (found.kind === 'absent') return ok(0);
   const object = required(KEY_CHANGE, found);
-  return object.ok ? take(site, object.value.bytes) : object;
+  return object.ok ? take(options, object.value.bytes) : object;
 }
 
-async function take(site: PackagesOptions, bytes: Uint8Array): Promise<Outcome<number>> {
-  const { directories, authority } = site.ground;
+async function take(options: PackagesOptions, bytes: Uint8Array): Promise<Outcome<number>> {
+  const { directories, authority } = options.context;
   const { publicKey } = authority.record;
-  const change = signedByMember(site, bytes);
+  const change = signedByMember(options, bytes);
   const box = change?.boxes[publicKey];
   const text = box === undefined ? null : openBox(publicKey, authority.signingKey.privateKey, box);
   if (change === null || text === null) {
@@ -79,10 +79,10 @@ async function take(site: PackagesOptions, bytes: Uint8Array): Promise<Outcome<n
   return written.ok ? ok(change.routersFromMs) : written;
 }
 
-function signedByMember(site: PackagesOptions, bytes: Uint8Array): z.infer<typeof keyChangeSchema> | null {
+function signedByMember(options: PackagesOptions, bytes: Uint8Array): z.infer<typeof keyChangeSchema> | null {
   try {
     const envelope: unknown = JSON.parse(Buffer.from(bytes).toString());
-    const opened = present(site)
+    const opened = present(options)
       .map(({ key }) => verifyEnvelope({ envelope, keys: [verificationKey(key)], payloadType: PAYLOAD_TYPE }))
       .find((one) => one.ok);
     return opened === undefined ? null : keyChangeSchema.parse(opened.value.payload);

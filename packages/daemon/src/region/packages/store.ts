@@ -9,22 +9,22 @@ import { publishSecrets } from './secrets.ts';
 
 /** The inventory names a package only when build, manifest and secrets are in the bucket. */
 export async function storePackage(
-  site: PackagesOptions,
+  options: PackagesOptions,
   service: string,
   sealed: SealedRef,
 ): Promise<Outcome<StoredPackage>> {
-  const { state } = site.ground.directories;
+  const { state } = options.context.directories;
   const { held } = await readInventory(state, service);
   const known = held.find(({ releases }) => releases.includes(sealed.release));
-  const found = known === undefined ? await describe(site, service, sealed) : ok(known);
+  const found = known === undefined ? await describe(options, service, sealed) : ok(known);
   if (!found.ok) return found;
   const one = found.value;
   // An older one may have been cleaned out of the bucket by a later home.
-  const isThere = known !== undefined && (known === held[0] || known.package === claimOf(site, service)?.release);
+  const isThere = known !== undefined && (known === held[0] || known.package === claimOf(options, service)?.release);
   if (!isThere) {
-    const uploaded = await upload(site, service, one.package, sealed.release);
+    const uploaded = await upload(options, service, one.package, sealed.release);
     if (!uploaded.ok) return uploaded;
-    const published = await publishSecrets(site, service, one);
+    const published = await publishSecrets(options, service, one);
     if (!published.ok) return published;
   }
   if (one !== held[0]) await changeInventory(state, service, (inventory) => withFirst(inventory, one));
@@ -33,17 +33,17 @@ export async function storePackage(
 
 /** Signs the manifest of a release of this machine, and keeps it. */
 async function describe(
-  { ground, drivers }: PackagesOptions,
+  { context, drivers }: PackagesOptions,
   service: string,
   ref: SealedRef,
 ): Promise<Outcome<HeldPackage>> {
-  const { directories, authority, machine } = ground;
-  const plan = await readServicePlan(ground.store, ref.plan);
+  const { directories, authority, machine } = context;
+  const plan = await readServicePlan(context.store, ref.plan);
   const release = await (await drivers.mover()).record(ref.release);
   if (plan === null || release === null) {
     return refused(refusal('release-missing', `The release ${ref.release} of ${service} is not on this machine.`));
   }
-  const reading = await ground.fleet.readFor(service);
+  const reading = await context.fleet.readFor(service);
   if (!reading.ok) return reading;
   const { fleet } = reading.value;
   const bound = fleet.bindings.get(service);
@@ -72,12 +72,12 @@ async function describe(
 
 /** The build first: whoever finds a manifest finds its build. */
 async function upload(
-  { ground, drivers, bucket }: PackagesOptions,
+  { context, drivers, bucket }: PackagesOptions,
   service: string,
   release: Digest,
   sealed: Digest,
 ): Promise<Outcome<'stored'>> {
-  const file = filesOf(ground.directories.state, service).manifest(release);
+  const file = filesOf(context.directories.state, service).manifest(release);
   const text = await readText(file);
   if (text === null) return refused(refusal('package-not-kept', `${file} is gone.`));
   const key = PACKAGE_KEYS.build(service, manifestIn(text).build);

@@ -4,48 +4,48 @@ import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@id
 import type { BubblewrapGrant, StepLimits } from '@idunn/release';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
-import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepSite } from '../runner/confinement.ts';
+import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
 import { stepMark, stepRun } from '../runner/environment.ts';
 import type { Ended } from '../runner/judge.ts';
 import { endLeftovers } from '../runner/leftovers.ts';
 import { egressShown, throughEgress } from './egress/inside.ts';
 import { type Egress, openEgress } from './egress/proxy.ts';
-import { type GroupMeans, StepGroup } from './group.ts';
+import { type GroupDeps, StepGroup } from './group.ts';
 import { InitProcess } from './init-process.ts';
 import { type Launcher, launchSandbox } from './launch.ts';
 import type { SandboxStatus } from './status.ts';
 import { covers, placeProgram, type Shown, systemView } from './view.ts';
-import { countProcesses, type Privilege, type SandboxSite } from './words.ts';
+import { countProcesses, type Privilege, type SandboxContext } from './words.ts';
 
-export interface SandboxMeans extends Launcher {
-  readonly groups: GroupMeans;
+export interface SandboxDeps extends Launcher {
+  readonly groups: GroupDeps;
   /** What no mount may show, as it is now: the fleet's directories, states and secrets. */
   readonly hidden: () => readonly string[];
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-type Site = StepSite<BubblewrapGrant>;
+type RunContext = StepContext<BubblewrapGrant>;
 
 /** Bubblewrap's launcher and inner init. */
 const OWN_PROCESSES = 2;
 
-export const sandboxed = (means: SandboxMeans): Confinement<BubblewrapGrant> => ({
-  async start(site) {
-    const group = new StepGroup(means.groups, site.request.stage);
-    const held = hold(group, limitsBeside(OWN_PROCESSES, site.grant), means.privilege);
+export const sandboxed = (deps: SandboxDeps): Confinement<BubblewrapGrant> => ({
+  async start(context) {
+    const group = new StepGroup(deps.groups, context.request.stage);
+    const held = hold(group, limitsBeside(OWN_PROCESSES, context.grant), deps.privilege);
     if (!held.ok) return held;
-    const { grant, paths } = site;
-    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, site.line);
+    const { grant, paths } = context;
+    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, context.line);
     try {
-      if (means.privilege === 'root') await giveStage(site);
-      const view = await whatIsShown(site, egress, means.hidden());
-      return ok(begin(means, site, { group, egress, ...view, counted: held.value }));
+      if (deps.privilege === 'root') await giveStage(context);
+      const view = await whatIsShown(context, egress, deps.hidden());
+      return ok(begin(deps, context, { group, egress, ...view, counted: held.value }));
     } catch (error) {
       await egress?.close();
       group.remove();
       if (!(error instanceof Error) || !('syscall' in error)) throw error;
-      return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));
+      return refused(refusal('step-not-started', `Step ${context.request.step.id}: ${error.message}.`));
     }
   },
 });
@@ -62,12 +62,12 @@ function hold(group: StepGroup, limits: StepLimits, privilege: Privilege): Outco
 /** What a step sees, and where its program is in it. */
 interface View {
   readonly shown: readonly Shown[];
-  readonly devices: NonNullable<SandboxSite['devices']>;
+  readonly devices: NonNullable<SandboxContext['devices']>;
   readonly program: string;
 }
 
 async function whatIsShown(
-  { grant, program, request: { step } }: Site,
+  { grant, program, request: { step } }: RunContext,
   egress: Egress | null,
   hidden: readonly string[],
 ): Promise<View> {
@@ -99,16 +99,16 @@ interface Prepared extends View {
   readonly counted: number | null;
 }
 
-function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep {
-  const { request, paths } = site;
+function begin(deps: SandboxDeps, context: RunContext, prepared: Prepared): StartedStep {
+  const { request, paths } = context;
   const { group, egress, shown, devices, program, counted } = prepared;
   const run = stepRun(request.stage, request.requestId);
   const place = {
     shown,
     devices,
-    stage: { ...paths, tree: site.tree },
-    directory: relative(site.tree, site.directory),
-    environment: environmentInside(site),
+    stage: { ...paths, tree: context.tree },
+    directory: relative(context.tree, context.directory),
+    environment: environmentInside(context),
   };
   const command = [
     ...countProcesses(counted),
@@ -116,8 +116,8 @@ function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep
     program,
     ...request.step.argv.slice(1),
   ];
-  const { child, status } = launchSandbox(means, place, command, { group, mark: { IDUNN_STEP: run } });
-  const init = status.init.then((pid) => (pid === null ? null : InitProcess.of(pid, paths.root, means.clock)));
+  const { child, status } = launchSandbox(deps, place, command, { group, mark: { IDUNN_STEP: run } });
+  const init = status.init.then((pid) => (pid === null ? null : InitProcess.of(pid, paths.root, deps.clock)));
   return {
     child,
     exit: exitOf(child),
@@ -126,7 +126,7 @@ function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep
       group.kill();
       void init.then((found) => found?.kill());
     },
-    cleared: () => clear(means, site, prepared, status, init),
+    cleared: () => clear(deps, context, prepared, status, init),
   };
 }
 
@@ -136,8 +136,8 @@ function killLauncher(child: ChildProcess): void {
 
 /** The launcher ended: everybody behind it ends now, is seen gone, and what was made for the step goes. */
 async function clear(
-  means: SandboxMeans,
-  { request, grant, paths }: Site,
+  deps: SandboxDeps,
+  { request, grant, paths }: RunContext,
   { group, egress }: Prepared,
   status: SandboxStatus,
   found: Promise<InitProcess | null>,
@@ -146,7 +146,7 @@ async function clear(
   group.kill();
   init?.kill();
   await endLeftovers(stepMark(request.stage, request.requestId));
-  const seen = [await group.empty(means.timers), await (init?.gone(means.timers) ?? null)];
+  const seen = [await group.empty(deps.timers), await (init?.gone(deps.timers) ?? null)];
   const memoryKills = group.memoryKills();
   group.remove();
   await InitProcess.forget(paths.root);

@@ -16,7 +16,7 @@ import { dropLimits, holdLimits } from '../../system/linux/limits.ts';
 import { END_LIMIT_MS } from './init-process.ts';
 
 /** Where this machine lets the groups of steps be made, found once by trying. */
-export interface GroupMeans {
+export interface GroupDeps {
   readonly fleet: string;
   readonly hierarchies: readonly Hierarchy[];
   readonly room: { readonly hierarchy: Hierarchy; readonly path: string } | null;
@@ -25,25 +25,25 @@ export interface GroupMeans {
 /** Apart from the groups of activations, which belong to programs that outlive the daemon. */
 const roomName = (fleet: string): string => `${fleet}-steps`;
 
-export function findGroupMeans(fleet: string, delegated?: string | null): GroupMeans {
+export function findGroupDeps(fleet: string, delegated?: string | null): GroupDeps {
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   return { fleet, hierarchies, room: findGroupRoom(hierarchies, roomName(fleet), delegated) };
 }
 
 /** The control groups of the one step that may run in a stage. */
 export class StepGroup {
-  readonly #means: GroupMeans;
+  readonly #deps: GroupDeps;
   readonly #stage: StageId;
   #groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[] = [];
 
-  constructor(means: GroupMeans, stage: StageId) {
-    this.#means = means;
+  constructor(deps: GroupDeps, stage: StageId) {
+    this.#deps = deps;
     this.#stage = stage;
   }
 
   /** Makes the groups with their limits; refused by name where one cannot be held. */
   make(limits: StepLimits): Outcome<'made'> {
-    const { room, hierarchies } = this.#means;
+    const { room, hierarchies } = this.#deps;
     const unified = room === null ? null : { hierarchy: room.hierarchy, path: join(room.path, this.#stage) };
     if (unified !== null) makeGroup(unified.hierarchy, unified.path);
     const held = holdLimits(limits, { hierarchies, group: unified, name: this.#legacyName, prlimit: null });
@@ -87,16 +87,16 @@ export class StepGroup {
   remove(): void {
     const directory = this.#directory;
     if (directory !== null) removeGroup(directory);
-    dropLimits({ hierarchies: this.#means.hierarchies, name: this.#legacyName });
+    dropLimits({ hierarchies: this.#deps.hierarchies, name: this.#legacyName });
   }
 
   get #directory(): string | null {
-    const { room } = this.#means;
+    const { room } = this.#deps;
     return room === null ? null : join(room.hierarchy.mount, room.path, this.#stage);
   }
 
   get #legacyName(): string {
-    return join(`idunn-${roomName(this.#means.fleet)}`, this.#stage);
+    return join(`idunn-${roomName(this.#deps.fleet)}`, this.#stage);
   }
 }
 

@@ -4,7 +4,7 @@ import { onlyThese, withNothing } from '../../system/descriptors.ts';
 import type { StepGroup } from './group.ts';
 import { MADE_FILES } from './places.ts';
 import { readStatus, type SandboxStatus } from './status.ts';
-import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxSite, sandboxWords } from './words.ts';
+import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, sandboxWords } from './words.ts';
 
 export interface Launcher {
   /** Absolute path of `bwrap`. */
@@ -22,12 +22,12 @@ export interface Launched {
 /** Starts a command in a sandbox of its own, born inside the group; `mark` is the launcher's whole environment. */
 export function launchSandbox(
   { bubblewrap, privilege, seccomp }: Launcher,
-  site: Omit<SandboxSite, 'privilege' | 'filtered'>,
+  context: Omit<SandboxContext, 'privilege' | 'filtered'>,
   command: readonly string[],
   { group, mark }: { readonly group: StepGroup; readonly mark: Readonly<Record<string, string>> },
 ): Launched {
-  const words = sandboxWords({ ...site, privilege, filtered: seccomp !== null });
-  const asNobody = becomeNobody(privilege, site.devices?.groups);
+  const words = sandboxWords({ ...context, privilege, filtered: seccomp !== null });
+  const asNobody = becomeNobody(privilege, context.devices?.groups);
   const made = Object.values(MADE_FILES);
   const pipes = made.map(() => 'pipe' as const);
   const child = withNothing((nothing) =>

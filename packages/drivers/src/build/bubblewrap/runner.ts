@@ -7,7 +7,7 @@ import type { RunnerOf } from '../runner/runner.ts';
 import { runStep, type StepSurroundings } from '../runner/step.ts';
 import { sandboxed } from './confine.ts';
 import { forgetSocket } from './egress/socket.ts';
-import { findGroupMeans, StepGroup } from './group.ts';
+import { findGroupDeps, StepGroup } from './group.ts';
 import { InitProcess } from './init-process.ts';
 import { seccompFilter } from './seccomp.ts';
 
@@ -30,15 +30,15 @@ export interface BubblewrapRunnerOptions extends StepSurroundings {
 export function createBubblewrapRunner(options: BubblewrapRunnerOptions): RunnerOf<BubblewrapGrant> {
   const { fleet, stages, clock, timers, hidden } = options;
   // Looked for at the first step: a fleet that binds no sandbox moves in no group.
-  let groups: ReturnType<typeof findGroupMeans> | null = null;
-  const means = () => (groups ??= findGroupMeans(fleet, options.delegated));
+  let groups: ReturnType<typeof findGroupDeps> | null = null;
+  const deps = () => (groups ??= findGroupDeps(fleet, options.delegated));
 
   return {
     async endAll(stage) {
       const { root } = stagePaths(stages, stage);
       const init = await InitProcess.leftIn(root, clock);
       // Without a record no sandbox runs that the mark could not find: nothing of a group is looked for.
-      const group = init === null ? null : new StepGroup(means(), stage);
+      const group = init === null ? null : new StepGroup(deps(), stage);
       group?.kill();
       init?.kill();
       await endLeftovers(stepMark(stage));
@@ -55,7 +55,7 @@ export function createBubblewrapRunner(options: BubblewrapRunnerOptions): Runner
       const confinement = sandboxed({
         bubblewrap,
         privilege: options.uid === 0 ? 'root' : 'user-namespace',
-        groups: means(),
+        groups: deps(),
         seccomp: seccompFilter(process.arch),
         hidden,
         clock,

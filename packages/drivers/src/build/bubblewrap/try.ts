@@ -3,7 +3,7 @@ import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { StepLimits } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { whyUnable } from '../../system/sandbox/unable.ts';
-import { findGroupMeans, StepGroup } from './group.ts';
+import { findGroupDeps, StepGroup } from './group.ts';
 import { launchSandbox } from './launch.ts';
 import { seccompFilter } from './seccomp.ts';
 import { systemView } from './view.ts';
@@ -42,8 +42,8 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
     return refused(refusal('bubblewrap-missing', 'The program bwrap is in no directory of PATH.'));
   const privilege: Privilege = trial.uid === 0 ? 'root' : 'user-namespace';
   const seccomp = seccompFilter(process.arch);
-  const means = findGroupMeans(trial.fleet, trial.delegated);
-  const group = new StepGroup(means, NAME);
+  const deps = findGroupDeps(trial.fleet, trial.delegated);
+  const group = new StepGroup(deps, NAME);
   const limits = (Object.keys(ASKED) as (keyof StepLimits)[]).filter((limit) => {
     const held = group.make({ ...NONE, [limit]: ASKED[limit] }).ok;
     group.remove();
@@ -51,8 +51,8 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   });
   const made = group.make(NONE);
   if (!made.ok) return made;
-  const site = { shown: await systemView(), stage: NOWHERE, directory: '', environment: {} };
-  const { child, status } = launchSandbox({ bubblewrap, privilege, seccomp }, site, ['/usr/bin/true'], {
+  const context = { shown: await systemView(), stage: NOWHERE, directory: '', environment: {} };
+  const { child, status } = launchSandbox({ bubblewrap, privilege, seccomp }, context, ['/usr/bin/true'], {
     group,
     mark: {},
   });

@@ -11,7 +11,7 @@ export const DESCRIPTORS = { words: 3, status: 4, seccomp: 5, made: 6 } as const
  */
 export type Privilege = 'root' | 'user-namespace';
 
-export interface SandboxSite {
+export interface SandboxContext {
   readonly privilege: Privilege;
   readonly shown: readonly Shown[];
   readonly devices?: { readonly paths: readonly string[]; readonly groups: readonly number[] };
@@ -25,9 +25,9 @@ export interface SandboxSite {
 }
 
 /** Bubblewrap's own words; they travel through a pipe, so that no value of the environment is in a command line. */
-export function sandboxWords(site: SandboxSite): string[] {
-  const { privilege, shown, stage, directory, environment, filtered } = site;
-  const devices = site.devices?.paths ?? [];
+export function sandboxWords(context: SandboxContext): string[] {
+  const { privilege, shown, stage, directory, environment, filtered } = context;
+  const devices = context.devices?.paths ?? [];
   const environmentWords = Object.entries(environment).map(([name, value]) => ['--setenv', name, value]);
   const made = Object.keys(MADE_FILES).map((path, index) => [
     '--perms',

@@ -8,7 +8,7 @@ import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { PLACES } from '../bubblewrap/places.ts';
 import { covers, type Shown } from '../bubblewrap/view.ts';
 import { environmentInside, limitsBeside } from '../runner/confined.ts';
-import type { StepSite } from '../runner/confinement.ts';
+import type { StepContext } from '../runner/confinement.ts';
 import { makeRecord } from './record.ts';
 
 interface Surroundings extends Pick<ContainerSpec, 'Image' | 'User' | 'Labels'> {
@@ -17,9 +17,9 @@ interface Surroundings extends Pick<ContainerSpec, 'Image' | 'User' | 'Labels'> 
 }
 
 /** I11: of the recipe, only the words of the step and its directory get in here. */
-export async function specOf(site: StepSite<ContainerGrant>, surroundings: Surroundings): Promise<ContainerSpec> {
+export async function specOf(context: StepContext<ContainerGrant>, surroundings: Surroundings): Promise<ContainerSpec> {
   const { egress, hidden, ...named } = surroundings;
-  const { grant, paths, tree, request } = site;
+  const { grant, paths, tree, request } = context;
   const { devices = [] } = grant;
   const forwarder = egress === null ? { shown: [], words: [] } : forwarderIn(egress.socket);
   const view = grant.mounts.map((mount): Shown => ({ kind: 'read-only', ...mount }));
@@ -39,9 +39,9 @@ export async function specOf(site: StepSite<ContainerGrant>, surroundings: Surro
   return {
     ...named,
     // With an entry point of ours, neither the image's own nor its command is used.
-    Entrypoint: [...forwarder.words, site.program, ...request.step.argv.slice(1)],
-    Env: Object.entries(environmentInside(site)).map(([name, value]) => `${name}=${value}`),
-    WorkingDir: join(PLACES.tree, relative(tree, site.directory)),
+    Entrypoint: [...forwarder.words, context.program, ...request.step.argv.slice(1)],
+    Env: Object.entries(environmentInside(context)).map(([name, value]) => `${name}=${value}`),
+    WorkingDir: join(PLACES.tree, relative(tree, context.directory)),
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       ...confined({ network: 'none', mounts, devices, limits: limitsBeside(0, grant) }),

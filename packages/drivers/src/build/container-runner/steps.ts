@@ -5,14 +5,14 @@ import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
 import { STEP_USER } from '../bubblewrap/places.ts';
 import { startBuild } from '../dockerfile/build.ts';
 import { giveStage } from '../runner/confined.ts';
-import type { Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import type { Confinement, StartedStep, StepContext } from '../runner/confinement.ts';
 import { createLimited } from './create.ts';
 import type { ContainerRunnerOptions } from './options.ts';
 import { removeRecord } from './record.ts';
 import { specOf } from './spec.ts';
 import { startStep } from './start.ts';
 
-type Site = StepSite<ContainerGrant>;
+type RunContext = StepContext<ContainerGrant>;
 
 /** By the directory of the stages, which no two fleets share, and by the run. */
 const LABELS = { stages: 'idunn.stages', run: 'idunn.step' } as const;
@@ -35,26 +35,26 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     }
   }
 
-  async start({ grant, ...site }: StepSite<ContainerGrant | DockerfileGrant>): Promise<Outcome<StartedStep>> {
+  async start({ grant, ...context }: StepContext<ContainerGrant | DockerfileGrant>): Promise<Outcome<StartedStep>> {
     const engine = new ContainerEngine(await this.#options.socket());
     await this.removeLeftovers();
-    if (grant.kind === 'container') return this.#startProgram({ ...site, grant }, engine);
+    if (grant.kind === 'container') return this.#startProgram({ ...context, grant }, engine);
     const { stages, uid, timers } = this.#options;
-    const { requestId } = site.request;
+    const { requestId } = context.request;
     this.#running.add(requestId);
     const labels = { [LABELS.stages]: stages, [LABELS.run]: requestId };
     return startBuild(
-      { ...site, grant },
+      { ...context, grant },
       { engine, stages, uid, timers, labels, ended: () => this.#running.delete(requestId) },
     );
   }
 
-  async #startProgram(site: Site, engine: ContainerEngine): Promise<Outcome<StartedStep>> {
-    const { grant, paths, request } = site;
-    const image = await engine.ensureImage(grant.image, site.signal);
-    if (!image.ok) return site.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
+  async #startProgram(context: RunContext, engine: ContainerEngine): Promise<Outcome<StartedStep>> {
+    const { grant, paths, request } = context;
+    const image = await engine.ensureImage(grant.image, context.signal);
+    if (!image.ok) return context.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
     const name = `idunn-${request.requestId}`;
-    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, site.line);
+    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, context.line);
     this.#running.add(request.requestId);
     const remove = async (): Promise<Outcome<unknown>> => {
       const removed = await engine.remove(name);
@@ -63,7 +63,7 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
       if (removed.ok) await removeRecord(paths.root);
       return removed;
     };
-    const spec = await this.#prepare(site, engine, image.value.Id, egress);
+    const spec = await this.#prepare(context, engine, image.value.Id, egress);
     const made = spec.ok ? await createLimited(engine, name, spec.value) : spec;
     const started = made.ok ? await startStep(grant, { engine, name, egress, remove }, this.#options.timers) : made;
     if (started.ok) return started;
@@ -75,21 +75,21 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
   }
 
   async #prepare(
-    site: Site,
+    context: RunContext,
     engine: ContainerEngine,
     Image: string,
     egress: Egress | null,
   ): Promise<Outcome<ContainerSpec>> {
     const { uid, stages, hidden } = this.#options;
     try {
-      if (uid === 0) await giveStage(site);
+      if (uid === 0) await giveStage(context);
       const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
       if (!user.ok) return user;
-      const Labels = { [LABELS.stages]: stages, [LABELS.run]: site.request.requestId };
-      return ok(await specOf(site, { Image, User: user.value, Labels, egress, hidden: hidden() }));
+      const Labels = { [LABELS.stages]: stages, [LABELS.run]: context.request.requestId };
+      return ok(await specOf(context, { Image, User: user.value, Labels, egress, hidden: hidden() }));
     } catch (error) {
       if (!(error instanceof Error) || !('syscall' in error)) throw error;
-      return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));
+      return refused(refusal('step-not-started', `Step ${context.request.step.id}: ${error.message}.`));
     }
   }
 }

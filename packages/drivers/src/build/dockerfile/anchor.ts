@@ -12,7 +12,7 @@ const EMPTY_IMAGE = 'localhost/idunn-empty:1';
 /** What Node needs, where the limit of the build is lower. */
 const LEAST_BYTES = 134_217_728;
 
-export interface AnchorSite {
+export interface AnchorContext {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly uid: number;
@@ -26,8 +26,8 @@ export interface AnchorSite {
  * that the binding grants. Podman lets a command run on when its build is withdrawn, but the kernel ends it with this
  * container. That ends by itself at the step's time limit, also when the daemon is dead.
  */
-export async function startAnchor(engine: ContainerEngine, site: AnchorSite): Promise<Outcome<number>> {
-  const { name, labels, uid, limits, egress, timeoutMs } = site;
+export async function startAnchor(engine: ContainerEngine, context: AnchorContext): Promise<Outcome<number>> {
+  const { name, labels, uid, limits, egress, timeoutMs } = context;
   const empty = () => tarOf(async (tar) => void tar.entry({ name: 'tmp', type: 'directory' }));
   const image = await engine.ensureImported(EMPTY_IMAGE, empty);
   if (!image.ok) return image;
@@ -54,7 +54,7 @@ export async function startAnchor(engine: ContainerEngine, site: AnchorSite): Pr
   return pid > 0 ? ok(pid) : refused(refusal('step-not-started', `The container ${name} ended at once.`));
 }
 
-interface BuilderSite extends Pick<DockerfileGrant, 'network' | 'limits'> {
+interface BuilderContext extends Pick<DockerfileGrant, 'network' | 'limits'> {
   readonly isPodman: boolean;
   readonly anchor: { readonly name: string; readonly pid: number };
   /** What only BuildKit can do of the Dockerfile; `null`: nothing. */
@@ -62,8 +62,8 @@ interface BuilderSite extends Pick<DockerfileGrant, 'network' | 'limits'> {
 }
 
 /** The parameters that hold a build to its network and limits. Podman ignores Docker's `networkmode`. */
-export function builderOptions(site: BuilderSite): Outcome<Readonly<Record<string, string>>> {
-  const { network, limits, isPodman, anchor, modern } = site;
+export function builderOptions(context: BuilderContext): Outcome<Readonly<Record<string, string>>> {
+  const { network, limits, isPodman, anchor, modern } = context;
   const { memoryBytes, cpuMillis } = limits;
   const held = {
     ...(memoryBytes === null ? {} : { memory: String(memoryBytes), memswap: String(memoryBytes) }),

@@ -5,7 +5,7 @@ import type { DockerfileGrant } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
-import type { StartedStep, StepSite } from '../runner/confinement.ts';
+import type { StartedStep, StepContext } from '../runner/confinement.ts';
 import { builderOptions, startAnchor } from './anchor.ts';
 import { engineBuild } from './engine-build.ts';
 import { GRANT_NETWORK, type PreparedBuild, prepareBuild } from './prepare.ts';
@@ -22,13 +22,13 @@ export interface BuildSurroundings {
   readonly ended: () => void;
 }
 
-type Site = StepSite<DockerfileGrant>;
+type RunContext = StepContext<DockerfileGrant>;
 
 /** How long Podman gets to fail a build whose command was killed. */
 const WIND_DOWN_MS = 10_000;
 
 /** Builds a Dockerfile as a step whose output is the image's archive. */
-export async function startBuild(site: Site, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
+export async function startBuild(site: RunContext, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
   const { engine, stages, uid, timers, labels, ended } = surroundings;
   const { request, grant, paths } = site;
   const { network, limits } = grant;
@@ -95,7 +95,7 @@ export async function startBuild(site: Site, surroundings: BuildSurroundings): P
 }
 
 async function build(
-  { request, tree, paths, signal }: Site,
+  { request, tree, paths, signal }: RunContext,
   { engine, labels }: BuildSurroundings,
   { context, args, owner }: PreparedBuild,
   options: Readonly<Record<string, string>>,

@@ -83,8 +83,8 @@ test('under Docker an argument keeps the cache of each stage to the target and t
 
 test('I11: a build argument cannot choose the builder', () => {
   const args = new Map([['BUILDKIT_SYNTAX', 'example.org/builder']]);
-  const site = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false, isPodman: false };
-  assert.throws(() => rewrite(read('ARG BUILDKIT_SYNTAX\nFROM scratch'), site), /BUILDKIT_SYNTAX is not supported/);
+  const context = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false, isPodman: false };
+  assert.throws(() => rewrite(read('ARG BUILDKIT_SYNTAX\nFROM scratch'), context), /BUILDKIT_SYNTAX is not supported/);
 });
 
 test('I11: a URL and the network of the machine need their grant', () => {
@@ -107,9 +107,9 @@ test('I11: a refusal lists the registries to grant, and a release is never a bas
 });
 
 test('BuildKit is used only where it is needed, and never in place of a limit', () => {
-  const site = { network: null, isPodman: false, anchor: { name: 'a', pid: 1 } };
+  const context = { network: null, isPodman: false, anchor: { name: 'a', pid: 1 } };
   const options = (modern: string | null, memoryBytes: number | null) => {
-    const made = builderOptions({ ...site, modern, limits: { memoryBytes, cpuMillis: null } });
+    const made = builderOptions({ ...context, modern, limits: { memoryBytes, cpuMillis: null } });
     return made.ok ? made.value : made.refusal.code;
   };
   assert.deepEqual(options(null, 9), { memory: '9', memswap: '9', networkmode: 'none' });

@@ -1,6 +1,6 @@
 import { DockerfileFault, expandWords, type Instruction, type Variables } from '@idunn/kernel/dockerfile';
 
-interface FlagSite {
+interface FlagContext {
   readonly variables: Variables;
   /** The engine's name for what a `from` names. */
   readonly source: (written: string) => string;
@@ -42,24 +42,24 @@ const MOUNT_OPTIONS = new Set([
 const PLAIN = /^[\w@%+:./*?~=-]*$/;
 
 /** I11: the flags of an instruction as the engine gets them. One that Idunn does not know is refused. */
-export function flagsOf({ keyword, flags, text, line }: Instruction, site: FlagSite): readonly string[] {
+export function flagsOf({ keyword, flags, text, line }: Instruction, context: FlagContext): readonly string[] {
   if (/^[^!-~]*--/.test(text)) throw new DockerfileFault(line, `${keyword} has a flag that cannot be read`);
   return flags.flatMap(({ name, value }) => {
     if (DROPPED.includes(name)) return [];
-    if (keyword === 'COPY' && name === 'from') return `--from=${site.source(value)}`;
-    if (keyword === 'RUN' && name === 'mount') return mountOf(value, line, site);
+    if (keyword === 'COPY' && name === 'from') return `--from=${context.source(value)}`;
+    if (keyword === 'RUN' && name === 'mount') return mountOf(value, line, context);
     if (keyword === 'RUN' && name === 'network') {
       if (value === 'none') return '--network=none';
-      if (value === 'default' || (value === 'host' && site.hasHostNetwork)) return [];
+      if (value === 'default' || (value === 'host' && context.hasHostNetwork)) return [];
       if (value === 'host') throw new NeedsNetwork(line, 'RUN --network=host needs the network of this machine');
     }
-    const plain = expandWords(value, site.variables).join(' ');
+    const plain = expandWords(value, context.variables).join(' ');
     if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain)) return `--${name}${plain && `=${plain}`}`;
     throw new DockerfileFault(line, `${keyword} --${name}${value && `=${value}`} is not supported`);
   });
 }
 
-function mountOf(written: string, line: number, { variables, source, cacheScope }: FlagSite): readonly string[] {
+function mountOf(written: string, line: number, { variables, source, cacheScope }: FlagContext): readonly string[] {
   const options = new Map([['type', 'bind']]);
   for (const [, name = '', value = ''] of written.matchAll(/([^,=]+)=?([^,]*)/g)) {
     options.set(name, name === 'from' ? source(value) : expandWords(value, variables).join(' '));

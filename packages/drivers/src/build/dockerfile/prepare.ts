@@ -5,7 +5,7 @@ import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type DockerfileGrant, targetOf } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
-import type { StepSite } from '../runner/confinement.ts';
+import type { StepContext } from '../runner/confinement.ts';
 import { type BaseImage, grantedImages, pullBase } from './base-images.ts';
 import { addDirectory, addDockerfile, ignoringOf, inTree, tarOf, textInTree } from './context.ts';
 import { NeedsNetwork } from './flags.ts';
@@ -30,7 +30,7 @@ const shortHash = (text: string): string => createHash('sha256').update(text).di
 
 export async function prepareBuild(
   engine: ContainerEngine,
-  site: StepSite<DockerfileGrant>,
+  site: StepContext<DockerfileGrant>,
   stages: string,
   isPodman: boolean,
 ): Promise<Outcome<PreparedBuild>> {
@@ -46,7 +46,7 @@ export async function prepareBuild(
 
 async function prepare(
   engine: ContainerEngine,
-  { request, grant, tree, signal, line }: StepSite<DockerfileGrant>,
+  { request, grant, tree, signal, line }: StepContext<DockerfileGrant>,
   stages: string,
   isPodman: boolean,
 ): Promise<Outcome<PreparedBuild>> {

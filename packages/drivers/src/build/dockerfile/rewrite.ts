@@ -13,7 +13,7 @@ import {
 import type { BaseImage } from './base-images.ts';
 import { checkFetching, flagsOf } from './flags.ts';
 
-export interface RewriteSite {
+export interface RewriteContext {
   /** By `ImageName.reference`. */
   readonly images: ReadonlyMap<string, BaseImage>;
   readonly args: Variables;
@@ -50,7 +50,7 @@ const USUAL_SYNTAX = /^(?:docker\.io\/)?docker\/dockerfile(?:-upstream)?(?:[:@]|
  * the repository's own text, so it cannot find an image there that Idunn has not checked (I11). Here-documents become
  * what older engines know. Throws a `DockerfileFault`.
  */
-export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
+export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewritten {
   const { syntax, globals, preamble, stages, wanted } = dockerfile;
   if (syntax !== null && !USUAL_SYNTAX.test(syntax)) {
     throw new DockerfileFault(
@@ -59,26 +59,26 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
     );
   }
   // I11: BUILDKIT_SYNTAX chooses the builder, and others of these its caches and its network.
-  const reserved = [...site.args.keys()].find((name) => name.startsWith('BUILDKIT_'));
+  const reserved = [...context.args.keys()].find((name) => name.startsWith('BUILDKIT_'));
   if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
   const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
   const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
   lines.push(...preamble.map(({ text }) => `ARG ${text}`));
-  for (const [name, value] of globals) if (site.args.has(name)) args.set(name, value);
+  for (const [name, value] of globals) if (context.args.has(name)) args.set(name, value);
   const nameOf = (origin: FromSource): string => {
-    if (origin.kind === 'image') return imageOf(origin, site).pinned;
+    if (origin.kind === 'image') return imageOf(origin, context).pinned;
     return origin.kind === 'stage' ? `idunn-${origin.stage.name}` : 'scratch';
   };
-  const labels = Object.entries(site.labels).map(([name, value]) => `${name}=${value}`);
+  const labels = Object.entries(context.labels).map(([name, value]) => `${name}=${value}`);
   for (const stage of stages) {
     const { from, base } = stage;
     checkPlatform(from, globals);
-    const scope = scopeOf(base, scopes, site);
+    const scope = scopeOf(base, scopes, context);
     scopes.set(stage, scope);
     const { declared, declarations } = scope;
     lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
     // Docker's BuildKit reuses the result of a command whatever the labels are, but not under another argument.
-    if (!site.isPodman) lines.push(`ARG IDUNN_CACHE=${site.cacheScope}`);
+    if (!context.isPodman) lines.push(`ARG IDUNN_CACHE=${context.cacheScope}`);
     // Only BuildKit hands them down by itself.
     lines.push(...declarations);
     for (const one of stage.instructions) {
@@ -86,22 +86,22 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
-        const given = site.args.get(name) ?? (value === null ? globals.get(name) : undefined);
+        const given = context.args.get(name) ?? (value === null ? globals.get(name) : undefined);
         if (one.keyword === 'ENV') scope.environment.set(name, value ?? '');
         else declared.set(name, given ?? value ?? '');
         // Docker's older builder does not tell the platform by itself.
-        const isPassed = one.keyword === 'ARG' && (site.args.has(name) || PLATFORM.test(name));
+        const isPassed = one.keyword === 'ARG' && (context.args.has(name) || PLATFORM.test(name));
         if (isPassed && given !== undefined) args.set(name, given);
       }
       if (one.keyword === 'ARG') declarations.push(`ARG ${one.text}`);
       if (one.keyword === 'SHELL') scope.shell = jsonWords(one.text) ?? scope.shell;
-      checkFetching(one, site.hasHostNetwork);
+      checkFetching(one, context.hasHostNetwork);
       const source = (written: string): string => {
         const origin = stage.sources.get(written);
         if (origin === undefined) throw new DockerfileFault(one.line, `write from=${written} without quotes`);
         return nameOf(origin);
       };
-      const head = [one.keyword, ...flagsOf(one, { ...site, variables, source })].join(' ');
+      const head = [one.keyword, ...flagsOf(one, { ...context, variables, source })].join(' ');
       const texts = one.keyword === 'RUN' ? [command(one, scope.shell)] : copies(one, variables, files);
       lines.push(...texts.map((text) => `${head} ${text}`));
     }
@@ -109,15 +109,15 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
   return { text: `${lines.join('\n')}\n`, files, args };
 }
 
-function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteSite): BaseImage {
+function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteContext): BaseImage {
   const found = images.get(image.reference);
   if (found === undefined) throw new TypeError(`an unchecked image: ${image.reference}`);
   return found;
 }
 
-function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, site: RewriteSite): Scope {
+function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, context: RewriteContext): Scope {
   const earlier = base.kind === 'stage' ? scopes.get(base.stage) : undefined;
-  const inherited = base.kind === 'image' ? imageOf(base, site) : earlier;
+  const inherited = base.kind === 'image' ? imageOf(base, context) : earlier;
   return {
     environment: new Map(inherited?.environment),
     declared: new Map(earlier?.declared),

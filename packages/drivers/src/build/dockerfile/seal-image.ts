@@ -14,7 +14,7 @@ const LAYER = 'permissions.tar';
 /** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
 const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
 
-interface OpeningSite {
+interface OpeningContext {
   /** Of the container that shows the image's files. It is never started. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ interface OpeningSite {
 }
 
 /** The image with one more layer, which lets the binding's user do what the image's own user could. */
-export async function openUp(engine: ContainerEngine, id: string, site: OpeningSite): Promise<Outcome<Built>> {
+export async function openUp(engine: ContainerEngine, id: string, site: OpeningContext): Promise<Outcome<Built>> {
   const { name, labels, directory, signal } = site;
   const image = await engine.ensureImage(id, signal);
   if (!image.ok) return image;

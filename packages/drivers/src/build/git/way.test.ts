@@ -12,7 +12,7 @@ import { asRoot, READER, STRANGER, separated } from './testing/separated.ts';
 const run = promisify(execFile);
 
 /** A directory that is closed to all but its owner, and in it, two directories deep, a copy of the repository. */
-async function closedGround(context: TestContext, before = '', options: Partial<GitSourceOptions> = {}) {
+async function closedContext(context: TestContext, before = '', options: Partial<GitSourceOptions> = {}) {
   const base = await separated(context, {}, before, options);
   const closed = join(base.root, 'closed');
   const origin = join(closed, 'deep/app');
@@ -23,7 +23,7 @@ async function closedGround(context: TestContext, before = '', options: Partial<
 }
 
 test('what lies behind a directory that root has closed is read, as the reader', asRoot, async (context) => {
-  const { closed, origin, read, stage, who, source } = await closedGround(context);
+  const { closed, origin, read, stage, who, source } = await closedContext(context);
   const resolved = valueOf(await read());
   assert.equal(resolved.facts.origin, origin);
   valueOf(await stage(resolved));
@@ -41,7 +41,7 @@ test(
     const [script, seen] = [join(tools, 'look'), join(tools, 'seen')];
     await writeFile(seen, '');
     await chmod(seen, 0o666);
-    const { closed, origin, read } = await closedGround(context, `${script} 2>/dev/null`);
+    const { closed, origin, read } = await closedContext(context, `${script} 2>/dev/null`);
     await writeFile(
       script,
       `#!/bin/sh\n(cd ${closed} && find . -maxdepth 3 | sort && touch deep/app/.git/trace && echo wrote) >> ${seen}\n`,
@@ -62,7 +62,7 @@ test(
 );
 
 test('I11: no borrowed objects are read from behind a directory that root has closed', asRoot, async (context) => {
-  const { origin, closed, repository, read } = await closedGround(context);
+  const { origin, closed, repository, read } = await closedContext(context);
   const lender = join(closed, 'deep/lender');
   await rename(join(origin, '.git/objects'), lender);
   await mkdir(join(origin, '.git/objects/info'), { recursive: true });
@@ -73,7 +73,7 @@ test('I11: no borrowed objects are read from behind a directory that root has cl
 });
 
 test('what another user has closed is that user’s to open, and is named', asRoot, async (context) => {
-  const { closed, origin, read, source } = await closedGround(context);
+  const { closed, origin, read, source } = await closedContext(context);
   await chown(closed, STRANGER, STRANGER);
   const refusedBy = JSON.stringify(await read());
   assert.match(refusedBy, /source-closed/);
@@ -86,7 +86,7 @@ test('what another user has closed is that user’s to open, and is named', asRo
 });
 
 test('I11: no link and nobody but root decides where a way leads that the daemon opens', asRoot, async (context) => {
-  const { closed, origin, read, resolve } = await closedGround(context);
+  const { closed, origin, read, resolve } = await closedContext(context);
   const link = join(closed, 'link');
   await symlink('deep', link);
   assert.equal(codeOf(await resolve({ origin: join(link, 'app') })), 'source-closed');
@@ -103,7 +103,7 @@ test('I11: no link and nobody but root decides where a way leads that the daemon
 });
 
 test('where no sandbox can be made the closed directory is named, with what would help', asRoot, async (context) => {
-  const { closed, read } = await closedGround(context, '', { bubblewrap: null });
+  const { closed, read } = await closedContext(context, '', { bubblewrap: null });
   const without = JSON.stringify(await read());
   assert.match(without, /source-closed.+Install bubblewrap/);
   assert.ok(without.includes(`cannot enter ${closed} `));
@@ -111,12 +111,12 @@ test('where no sandbox can be made the closed directory is named, with what woul
   const bubblewrap = join(tools, 'bwrap');
   await writeFile(bubblewrap, '#!/bin/sh\necho "bwrap: No permissions to create a new namespace" >&2\nexit 1\n');
   await chmod(bubblewrap, 0o755);
-  const barred = await closedGround(context, '', { bubblewrap });
+  const barred = await closedContext(context, '', { bubblewrap });
   assert.match(JSON.stringify(await barred.read()), /source-closed.+Install bubblewrap.+No permissions/);
 });
 
 test('what a list of access rights keeps from the reader is named, whatever the modes say', asRoot, async (context) => {
-  const { closed, origin, read, source } = await closedGround(context);
+  const { closed, origin, read, source } = await closedContext(context);
   await chmod(closed, 0o755);
   const git = join(origin, '.git');
   const places: readonly (readonly [string, string])[] = [

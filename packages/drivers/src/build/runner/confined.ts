@@ -2,7 +2,7 @@ import type { ConfinedGrant, StepLimits } from '@idunn/release';
 import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
 import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
 import { PLACES } from '../bubblewrap/places.ts';
-import type { StepSite } from './confinement.ts';
+import type { StepContext } from './confinement.ts';
 import { stepEnvironment } from './environment.ts';
 
 // What a step in a sandbox and a step in a container have in common.
@@ -16,13 +16,13 @@ export function limitsBeside(own: number, { limits, network }: ConfinedGrant): S
   return { ...limits, processes: limits.processes === null ? null : limits.processes + added };
 }
 
-export const environmentInside = ({ grant, request }: StepSite<ConfinedGrant>): Record<string, string> => ({
+export const environmentInside = ({ grant, request }: StepContext<ConfinedGrant>): Record<string, string> => ({
   ...stepEnvironment(grant, PLACES, request),
   ...(grant.network === null ? {} : EGRESS_ENVIRONMENT),
 });
 
 /** Under root: gives the user of the steps its places, and lets it read the inputs. */
-export async function giveStage({ tree, paths }: StepSite<ConfinedGrant>): Promise<void> {
+export async function giveStage({ tree, paths }: StepContext<ConfinedGrant>): Promise<void> {
   for (const part of [tree, paths.home, paths.temporary]) await giveToSteps(part);
   await showToSteps(paths.inputs);
 }

@@ -4,7 +4,7 @@ import type { RunnerGrant, RunRequest, StagePaths } from '@idunn/release';
 import type { Ended } from './judge.ts';
 
 /** A step that was admitted and is about to be started. */
-export interface StepSite<Grant extends RunnerGrant> {
+export interface StepContext<Grant extends RunnerGrant> {
   readonly request: RunRequest;
   readonly grant: Grant;
   readonly paths: StagePaths;
@@ -42,7 +42,7 @@ export interface Aftermath {
 /** How one kind of runner brings a step to life; all else about a step is the same for every kind. */
 export interface Confinement<Grant extends RunnerGrant> {
   /** Starts it, or leaves nothing behind. */
-  start(site: StepSite<Grant>): Promise<Outcome<StartedStep>>;
+  start(context: StepContext<Grant>): Promise<Outcome<StartedStep>>;
 }
 
 export function exitOf(child: ChildProcess): Promise<Ended> {

@@ -8,13 +8,13 @@ import { isClosed } from '../../system/user/modes.ts';
 import { userWords } from '../../system/user/words.ts';
 import { giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
 import { type Opening, openingWords } from '../git/opening.ts';
-import type { StepSite } from './confinement.ts';
+import type { StepContext } from './confinement.ts';
 import type { StepUser } from './step-user.ts';
 
 /** How long one look of the step's user may take, in milliseconds. */
 const LOOK_MS = 10_000;
 
-type Site = StepSite<HostNativeGrant>;
+type RunContext = StepContext<HostNativeGrant>;
 
 /**
  * Gives the stage's places to the user of the steps, and finds its way to them and to the admitted programs. Answers
@@ -22,7 +22,7 @@ type Site = StepSite<HostNativeGrant>;
  * is closed, such as /root, holds nothing but what the binding names.
  */
 export async function letIn(
-  { paths, tree, grant, program, request }: Site,
+  { paths, tree, grant, program, request }: RunContext,
   user: StepUser,
   bubblewrap: string | null,
 ): Promise<Outcome<readonly string[]>> {

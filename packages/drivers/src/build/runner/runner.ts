@@ -43,11 +43,11 @@ export function createHostRunner(options: HostRunnerOptions): RunnerOf<HostNativ
 }
 
 const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<HostNativeGrant> => ({
-  async start(site) {
-    const { request, grant, paths, program, directory } = site;
+  async start(context) {
+    const { request, grant, paths, program, directory } = context;
     const [name, ...words] = request.step.argv;
     const user = await userOf();
-    const way = user === null ? ok([]) : await letIn(site, user, pathOf(bubblewrap));
+    const way = user === null ? ok([]) : await letIn(context, user, pathOf(bubblewrap));
     if (!way.ok) return way;
     const [opener, ...opening] = way.value;
     // Node gives up every further group of root's with a user and a group.

@@ -4,7 +4,7 @@ import { kernel32, windowsCalls, windowsError } from '@idunn/kernel/ownership';
 import type { RunnerGrant, RunnerPort } from '@idunn/release';
 import { activeProcesses, createJob, endJob } from '../../runtime/windows/job.ts';
 import { windowsCommand } from '../../system/batch-file.ts';
-import { type Confinement, exitOf, type StepSite } from './confinement.ts';
+import { type Confinement, exitOf, type StepContext } from './confinement.ts';
 import { stepEnvironment } from './environment.ts';
 import { runStep, type StepSurroundings } from './step.ts';
 
@@ -42,9 +42,9 @@ export function createWindowsRunner(surroundings: StepSurroundings): RunnerPort 
 const notStarted = (step: string, why: string) => refused(refusal('step-not-started', `Step ${step}: ${why}.`));
 
 const inJob = (timers: Timers): Confinement<RunnerGrant> => ({
-  async start(site) {
-    const { requestId: name, step } = site.request;
-    const command = windowsCommand(site.program, step.argv.slice(1));
+  async start(context) {
+    const { requestId: name, step } = context.request;
+    const command = windowsCommand(context.program, step.argv.slice(1));
     if ('fault' in command) return notStarted(step.id, command.fault);
     const job = createJob(name, { memoryBytes: null, processes: null });
     if (job === null) return notStarted(step.id, 'it runs already');
@@ -59,7 +59,7 @@ const inJob = (timers: Timers): Confinement<RunnerGrant> => ({
     // A starter that has ended says why by its exit.
     child.stdin
       .on('error', () => {})
-      .end(JSON.stringify({ ...command, cwd: site.directory, env: environmentOf(site) }));
+      .end(JSON.stringify({ ...command, cwd: context.directory, env: environmentOf(context) }));
     return ok({
       child,
       exit,
@@ -87,7 +87,7 @@ function assign(job: number, pid: number): string | null {
 }
 
 /** Programs on Windows look for their home and temporary directories under other names. */
-function environmentOf({ grant, paths, request }: StepSite<RunnerGrant>): Record<string, string> {
+function environmentOf({ grant, paths, request }: StepContext<RunnerGrant>): Record<string, string> {
   const { home, temporary } = paths;
   const places = { USERPROFILE: home, APPDATA: home, LOCALAPPDATA: home, TEMP: temporary, TMP: temporary };
   return withWindowsVariables({ ...stepEnvironment(grant, paths, request), ...places });

@@ -11,7 +11,7 @@ import { makePrivate, readNote, removeNote, writeNote } from './notes.ts';
 import { type CopiedStore, databasesOf, type StorePlaces } from './places.ts';
 import type { Fetched, StoreCopier } from './store-copier.ts';
 
-export interface InstallMeans {
+export interface InstallDeps {
   readonly databases: DatabaseCopier;
   readonly copierOf: (store: CopiedStore) => StoreCopier;
   readonly asides: Asides;
@@ -26,8 +26,8 @@ interface Brought extends Fetched {
 export const placingNoteOf = ({ directory }: StorePlaces): string => join(directory, 'placing.json');
 
 /** Puts the source into the service's place. The mark comes last, so data that is half in place never counts (R7). */
-export async function install(means: InstallMeans, places: StorePlaces, request: InstallRequest): Promise<Installed> {
-  const { databases, asides } = means;
+export async function install(deps: InstallDeps, places: StorePlaces, request: InstallRequest): Promise<Installed> {
+  const { databases, asides } = deps;
   const { stamp, copy, marker } = request;
   const local = await readMark(places, databases);
   if (local !== null && (local.stamp === stamp || (marker !== null && local.marker === marker))) {
@@ -40,8 +40,8 @@ export async function install(means: InstallMeans, places: StorePlaces, request:
     const reason = `This machine does not have the data of ${places.service}, and the bucket has no copy of it.`;
     must(refused(refusal('copy-missing', reason)));
   }
-  const brought = copy === null ? [] : await bring(means, places, copy);
-  const mark = { stamp, marker: null, release: await releaseOf(means, brought, request) };
+  const brought = copy === null ? [] : await bring(deps, places, copy);
+  const mark = { stamp, marker: null, release: await releaseOf(deps, brought, request) };
   await all(databasesOf(places).map((store) => databases.release(store, true)));
   const isHalfPlaced = (await readNote(placingNoteOf(places))) !== null && (await readMarkNote(places)) === null;
   await asides.put(places, isHalfPlaced ? 'waste' : 'unknown', stamp);
@@ -59,7 +59,7 @@ export async function install(means: InstallMeans, places: StorePlaces, request:
 }
 
 /** A store that the copy does not name is one that a later release has added. */
-function bring({ copierOf }: InstallMeans, { stores }: StorePlaces, copy: Copy): Promise<readonly Brought[]> {
+function bring({ copierOf }: InstallDeps, { stores }: StorePlaces, copy: Copy): Promise<readonly Brought[]> {
   const unknown = Object.keys(copy.positions).filter((id) => !stores.some((store) => store.id === id));
   if (unknown.length > 0) throw new Error(`the copy holds ${unknown.join(', ')}, which the package does not name`);
   const fetches = stores.flatMap((store) => {
@@ -73,7 +73,7 @@ function bring({ copierOf }: InstallMeans, { stores }: StorePlaces, copy: Copy):
 
 /** The release that the databases name. A released copy must end with the marker in each of them (R5). */
 async function releaseOf(
-  { databases }: InstallMeans,
+  { databases }: InstallDeps,
   brought: readonly Brought[],
   request: InstallRequest,
 ): Promise<Mark['release']> {

@@ -8,14 +8,14 @@ export const DAY_MS = 86_400_000;
 export const KEEP_MS = 7 * DAY_MS;
 
 /** What all parts of the copier of databases work with. */
-export interface Means extends Omit<CopiesOptions, 'files' | 'storesOf'> {
+export interface Deps extends Omit<CopiesOptions, 'files' | 'storesOf'> {
   readonly guard: GuardLink;
   readonly changed: (service: string) => void;
   /** A full copy of a database was stored: it may be another file than before. */
   readonly renewed: (service: string) => void;
 }
 
-export const guardedOf = ({ directory }: Means, { service, id, root, path }: StorePlace): Guarded => ({
+export const guardedOf = ({ directory }: Deps, { service, id, root, path }: StorePlace): Guarded => ({
   root,
   path,
   directory: join(directory, 'services', service, 'databases', id),

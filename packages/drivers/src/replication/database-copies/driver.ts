@@ -6,7 +6,7 @@ import { attempt, look } from '../copies/attempt.ts';
 import type { CopiesOptions } from '../copies/options.ts';
 import type { Fetched, StoreCopier, StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { endOf, newestChain } from './chain.ts';
-import { guardedOf, type Means } from './deps.ts';
+import { type Deps, guardedOf } from './deps.ts';
 import { dropFollowed, FollowedDatabase } from './followed.ts';
 import { Follower } from './follower.ts';
 import { GuardLink } from './guard/link.ts';
@@ -22,7 +22,7 @@ const named = ({ service, id }: StorePlace): string => `The database ${id} of ${
 
 /** Copies SQLite databases. */
 export class DatabaseCopier implements StoreCopier {
-  readonly #means: Means;
+  readonly #deps: Deps;
   readonly #senders = new Map<string, Sender>();
   readonly #followers = new Map<string, Follower>();
   readonly #listeners: ((service: string) => void)[] = [];
@@ -32,7 +32,7 @@ export class DatabaseCopier implements StoreCopier {
     const changed = (service: string): void => {
       for (const tell of this.#listeners) tell(service);
     };
-    this.#means = { ...options, guard: new GuardLink(options, options.timers), changed, renewed };
+    this.#deps = { ...options, guard: new GuardLink(options, options.timers), changed, renewed };
   }
 
   send(store: StorePlace, stamp: number, source: StorePosition | null): Promise<Outcome<'sending'>> {
@@ -47,8 +47,8 @@ export class DatabaseCopier implements StoreCopier {
     if (known?.order.stamp === stamp && known.order.root === store.root && known.order.path === store.path)
       return known;
     await this.#endSender(store);
-    await this.#means.guard.ask('hold', { ...guardedOf(this.#means, store), stamp, source });
-    const sender = new Sender(this.#means, store, stamp, source);
+    await this.#deps.guard.ask('hold', { ...guardedOf(this.#deps, store), stamp, source });
+    const sender = new Sender(this.#deps, store, stamp, source);
     this.#senders.set(keyOf(store), sender);
     return sender;
   }
@@ -78,25 +78,25 @@ export class DatabaseCopier implements StoreCopier {
   /** Ends the sending, and closes the database. `forget`: it leaves its place. */
   async release(store: StorePlace, forget: boolean): Promise<void> {
     await this.#endSender(store);
-    await this.#means.guard.ask('release', { ...guardedOf(this.#means, store), forget });
+    await this.#deps.guard.ask('release', { ...guardedOf(this.#deps, store), forget });
   }
 
   /** The database in the store's place is exactly `at`, and nobody has opened it there. */
   async adopt(store: StorePlace, at: StorePosition): Promise<void> {
-    await this.#means.guard.ask('adopt', { ...guardedOf(this.#means, store), at });
+    await this.#deps.guard.ask('adopt', { ...guardedOf(this.#deps, store), at });
   }
 
   readMark({ root, path }: DatabasePlace): Promise<Mark | null> {
-    return this.#means.guard.ask('readMark', { root, path });
+    return this.#deps.guard.ask('readMark', { root, path });
   }
 
   async writeMark({ root, path }: DatabasePlace, mark: Mark): Promise<void> {
-    await this.#means.guard.ask('writeMark', { root, path, mark });
+    await this.#deps.guard.ask('writeMark', { root, path, mark });
   }
 
   newest(store: StorePlace, stamp: number): Promise<Evidence<{ position: number; untilMs: number }>> {
     return look(async () => {
-      const shelf = new PieceShelf(this.#means.bucket, store, stamp);
+      const shelf = new PieceShelf(this.#deps.bucket, store, stamp);
       const chain = newestChain(await shelf.list());
       const last = chain.at(-1);
       return last === undefined ? absent : seen({ position: endOf(chain), untilMs: (await shelf.head(last)).untilMs });
@@ -105,7 +105,7 @@ export class DatabaseCopier implements StoreCopier {
 
   reaches(store: StorePlace, at: StorePosition): Promise<Evidence<boolean>> {
     return look(async () => {
-      const cursor = await readCursor(guardedOf(this.#means, store).directory);
+      const cursor = await readCursor(guardedOf(this.#deps, store).directory);
       if (cursor === null) return seen(false);
       const file = await lstat(join(store.root, store.path), { bigint: true }).catch(() => null);
       const isFar = cursor.stamp > at.stamp || (cursor.stamp === at.stamp && cursor.position >= at.position);
@@ -118,9 +118,9 @@ export class DatabaseCopier implements StoreCopier {
       const known = this.#followers.get(keyOf(store));
       if (known?.copy.stamp === stamp && known.pace === pace) return 'following' as const;
       // The cut of a move has no time to start it.
-      if (pace === 'close') await this.#means.guard.ask('hello', {});
+      if (pace === 'close') await this.#deps.guard.ask('hello', {});
       const copy = await this.#followed(store, stamp);
-      this.#followers.set(keyOf(store), new Follower(this.#means, store.service, copy, pace));
+      this.#followers.set(keyOf(store), new Follower(this.#deps, store.service, copy, pace));
       return 'following' as const;
     });
   }
@@ -142,11 +142,11 @@ export class DatabaseCopier implements StoreCopier {
   differs(store: StorePlace, at: StorePosition, path: string): Promise<Evidence<string>> {
     return look(async () => {
       const { signal } = this.#ending;
-      const shelf = new PieceShelf(this.#means.bucket, store, at.stamp);
+      const shelf = new PieceShelf(this.#deps.bucket, store, at.stamp);
       const file = `${path}.copy`;
       const compared = async (): Promise<string | null> => {
         await restore(shelf, await shelf.chain(0, at.position), file, signal);
-        return inspect({ kind: 'compare-database', file, source: path }, this.#means.timers, signal);
+        return inspect({ kind: 'compare-database', file, source: path }, this.#deps.timers, signal);
       };
       let fault: string | null = null;
       try {
@@ -164,14 +164,14 @@ export class DatabaseCopier implements StoreCopier {
 
   async close(): Promise<void> {
     await this.#stop();
-    this.#means.guard.close();
+    this.#deps.guard.close();
   }
 
   /** Stores what it can, and ends the guard process too. */
   async end(withinMs: number): Promise<void> {
     await Promise.allSettled([...this.#senders.values()].map((sender) => sender.flush(withinMs)));
     await this.#stop();
-    await this.#means.guard.end();
+    await this.#deps.guard.end();
   }
 
   async #stop(): Promise<void> {
@@ -196,6 +196,6 @@ export class DatabaseCopier implements StoreCopier {
   /** The copy of this stamp, with nobody following it. */
   async #followed(store: StorePlace, stamp: number): Promise<FollowedDatabase> {
     const copy = (await this.#endFollower(store))?.copy;
-    return copy?.stamp === stamp ? copy : new FollowedDatabase(this.#means, store, stamp);
+    return copy?.stamp === stamp ? copy : new FollowedDatabase(this.#deps, store, stamp);
   }
 }

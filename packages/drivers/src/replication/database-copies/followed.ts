@@ -7,7 +7,7 @@ import { must } from '../copies/attempt.ts';
 import { readNote, removeNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace } from '../copies/store-copier.ts';
 import { chainTo, endOf, newestChain } from './chain.ts';
-import type { Means } from './deps.ts';
+import type { Deps } from './deps.ts';
 import type { Bytes, Span } from './piece.ts';
 import { inspect } from './restore.ts';
 import { applyPiece, PieceShelf, type StoredPiece } from './shelf.ts';
@@ -27,18 +27,18 @@ export class FollowedDatabase {
   readonly path: string;
   /** SQLite has checked it, at this position or an earlier one. */
   isChecked = false;
-  readonly #means: Means;
+  readonly #deps: Deps;
   readonly #store: StorePlace;
   readonly #shelf: PieceShelf;
   readonly #note: string;
   /** It holds all up to `position`, and maybe pages of later ones up to `touched`. `null` until the note is read. */
   #at: { position: number; touched: number } | null = null;
 
-  constructor(means: Means, store: StorePlace, stamp: number) {
-    this.#means = means;
+  constructor(deps: Deps, store: StorePlace, stamp: number) {
+    this.#deps = deps;
     this.#store = store;
     this.stamp = stamp;
-    this.#shelf = new PieceShelf(means.bucket, store, stamp);
+    this.#shelf = new PieceShelf(deps.bucket, store, stamp);
     this.path = join(store.work, 'followed');
     this.#note = `${this.path}.json`;
   }
@@ -71,7 +71,7 @@ export class FollowedDatabase {
   /** Throws if its file is damaged, and it then begins anew. */
   async check(signal: AbortSignal): Promise<void> {
     const isEmpty = (await stat(this.path)).size === 0;
-    const verdict = isEmpty ? null : await inspect({ kind: 'check', file: this.path }, this.#means.timers, signal);
+    const verdict = isEmpty ? null : await inspect({ kind: 'check', file: this.path }, this.#deps.timers, signal);
     this.isChecked = verdict?.kind !== 'damaged';
     if (verdict?.kind !== 'damaged') return;
     await this.#drop();

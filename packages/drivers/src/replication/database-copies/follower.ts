@@ -1,7 +1,7 @@
 import { pause } from '@idunn/kernel';
 import type { Following, FollowPace } from '@idunn/region';
 import { messageOf } from '../../system/errors.ts';
-import type { Means } from './deps.ts';
+import type { Deps } from './deps.ts';
 import type { FollowedDatabase } from './followed.ts';
 
 /** How often it asks for the next piece and lists all, and how old the last look at a current copy may be. */
@@ -15,7 +15,7 @@ const RETRY_MS = 1_000;
 export class Follower {
   readonly copy: FollowedDatabase;
   readonly pace: FollowPace;
-  readonly #means: Means;
+  readonly #deps: Deps;
   readonly #service: string;
   readonly #ending = new AbortController();
   readonly #loop: Promise<void>;
@@ -23,8 +23,8 @@ export class Follower {
   #currentMs = Number.NEGATIVE_INFINITY;
   #problem: string | null = null;
 
-  constructor(means: Means, service: string, copy: FollowedDatabase, pace: FollowPace) {
-    this.#means = means;
+  constructor(deps: Deps, service: string, copy: FollowedDatabase, pace: FollowPace) {
+    this.#deps = deps;
     this.#service = service;
     this.copy = copy;
     this.pace = pace;
@@ -32,7 +32,7 @@ export class Follower {
   }
 
   get following(): Following {
-    const isCurrent = this.#means.clock.monotonicMs() - this.#currentMs <= PACES[this.pace].behindMs;
+    const isCurrent = this.#deps.clock.monotonicMs() - this.#currentMs <= PACES[this.pace].behindMs;
     const state = isCurrent ? 'current' : 'fetching';
     return { stamp: this.copy.stamp, pace: this.pace, state, problem: this.#problem };
   }
@@ -43,7 +43,7 @@ export class Follower {
   }
 
   async #run(): Promise<void> {
-    const { clock, timers } = this.#means;
+    const { clock, timers } = this.#deps;
     const { everyMs, listMs } = PACES[this.pace];
     const { signal } = this.#ending;
     let listedMs = Number.NEGATIVE_INFINITY;
@@ -63,7 +63,7 @@ export class Follower {
         this.#problem = messageOf(error);
       }
       const { state, problem } = this.following;
-      if (!signal.aborted && (state !== before.state || problem !== before.problem)) this.#means.changed(this.#service);
+      if (!signal.aborted && (state !== before.state || problem !== before.problem)) this.#deps.changed(this.#service);
       await pause(timers, isThere ? everyMs : Math.max(everyMs, this.#problem === null ? 0 : RETRY_MS), signal);
     }
   }

@@ -12,8 +12,8 @@ const INSPECTION_LIMIT_MS = 6 * 3_600_000;
 export async function inspect(orders: Check, timers: Timers, signal: AbortSignal): Promise<DatabaseVerdict>;
 export async function inspect(orders: Comparison, timers: Timers, signal: AbortSignal): Promise<string | null>;
 export async function inspect(orders: Check | Comparison, timers: Timers, signal: AbortSignal): Promise<unknown> {
-  const site = { activation: 'database-copies', timers, signal, limitMs: INSPECTION_LIMIT_MS };
-  const answer = await runProgram<{ kind: 'done'; found: unknown }>(INSPECTOR, orders, site);
+  const context = { activation: 'database-copies', timers, signal, limitMs: INSPECTION_LIMIT_MS };
+  const answer = await runProgram<{ kind: 'done'; found: unknown }>(INSPECTOR, orders, context);
   if (answer.kind === 'failed') throw new Error(`${orders.file} could not be inspected: ${answer.because}`);
   return answer.found;
 }

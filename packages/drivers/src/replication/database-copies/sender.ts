@@ -4,7 +4,7 @@ import { Turns } from '../../system/turns.ts';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';
-import { guardedOf, type Means } from './deps.ts';
+import { type Deps, guardedOf } from './deps.ts';
 import { type HoldOrder, LOG_LIMIT_BYTES } from './guard/protocol.ts';
 import { spooled } from './guard/spool.ts';
 import type { Span } from './piece.ts';
@@ -23,7 +23,7 @@ export class Sender {
   readonly order: HoldOrder;
   readonly shelf: PieceShelf;
   sending: StoreSending;
-  readonly #means: Means;
+  readonly #deps: Deps;
   readonly #store: StorePlace;
   readonly #ending = new AbortController();
   readonly #flushing = new AbortController();
@@ -32,18 +32,18 @@ export class Sender {
   /** What the bucket holds; `null` when it must be asked. */
   #known: { stored: number; highest: number; last: Span | null } | null = null;
 
-  constructor(means: Means, store: StorePlace, stamp: number, source: StorePosition | null) {
-    this.#means = means;
+  constructor(deps: Deps, store: StorePlace, stamp: number, source: StorePosition | null) {
+    this.#deps = deps;
     this.#store = store;
-    this.order = { ...guardedOf(means, store), stamp, source };
-    this.shelf = new PieceShelf(means.bucket, store, stamp);
+    this.order = { ...guardedOf(deps, store), stamp, source };
+    this.shelf = new PieceShelf(deps.bucket, store, stamp);
     this.sending = { stamp, position: null, untilMs: null, percent: null, problem: null };
-    this.#loops = Promise.all([this.#run(), keepUp(means, store, this, this.#ending.signal)]);
+    this.#loops = Promise.all([this.#run(), keepUp(deps, store, this, this.#ending.signal)]);
   }
 
   /** Stores all that is committed, sees the bucket list it, and answers the position. */
   async flush(withinMs: number): Promise<number> {
-    const { timers } = this.#means;
+    const { timers } = this.#deps;
     this.#flushing.abort();
     const asking = new AbortController();
     const flushed = async (): Promise<number | 'late'> => {
@@ -68,11 +68,11 @@ export class Sender {
 
   async end(): Promise<void> {
     this.#ending.abort();
-    await within(this.#means.timers, END_MS, Promise.all([this.#loops, this.doubt()]));
+    await within(this.#deps.timers, END_MS, Promise.all([this.#loops, this.doubt()]));
   }
 
   async #run(): Promise<void> {
-    const { clock, timers, copyEveryMs, isBusy } = this.#means;
+    const { clock, timers, copyEveryMs, isBusy } = this.#deps;
     const { signal } = this.#ending;
     while (!signal.aborted) {
       const dueMs = clock.monotonicMs() + copyEveryMs;
@@ -100,7 +100,7 @@ export class Sender {
   }
 
   async #copy(mayTidy: boolean): Promise<number | null> {
-    const { guard, logLimitBytes = LOG_LIMIT_BYTES } = this.#means;
+    const { guard, logLimitBytes = LOG_LIMIT_BYTES } = this.#deps;
     const { signal } = this.#ending;
     this.#known ??= await this.#look();
     const known = this.#known;
@@ -117,7 +117,7 @@ export class Sender {
       const file = spooled(this.order.directory, span);
       await this.shelf.store(nameOf(span), file, signal, isFull(span) ? progress : undefined);
       Object.assign(known, { stored: span.to, highest: span.to, last: span });
-      if (isFull(span)) this.#means.renewed(this.#store.service);
+      if (isFull(span)) this.#deps.renewed(this.#store.service);
     }
     const isAll = known.stored === cut.position;
     const untilMs = isAll ? cut.untilMs : this.sending.untilMs;
@@ -126,7 +126,7 @@ export class Sender {
   }
 
   async #look(): Promise<{ stored: number; highest: number; last: null }> {
-    const { base } = await this.#means.guard.ask('hold', this.order);
+    const { base } = await this.#deps.guard.ask('hold', this.order);
     const pieces = await this.shelf.list();
     const listed = endOf(newestChain(pieces));
     if (listed < (this.sending.position ?? 0)) this.#say({ position: listed || null, untilMs: null });
@@ -136,7 +136,7 @@ export class Sender {
 
   /** Begins the path with the source, inside the bucket. Answers the position reached: 0 if the source has gone. */
   async #seed(base: StorePosition): Promise<number> {
-    const { bucket } = this.#means;
+    const { bucket } = this.#deps;
     await this.#arrival();
     const source = new PieceShelf(bucket, this.#store, base.stamp);
     const [full, ...changes] = chainTo(await source.list(), 0, base.position) ?? [];
@@ -153,7 +153,7 @@ export class Sender {
 
   /** Seeding grows with the data, and would slow the start for which clients wait. */
   async #arrival(): Promise<void> {
-    const { clock, timers, isArriving } = this.#means;
+    const { clock, timers, isArriving } = this.#deps;
     const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);
     const untilMs = clock.monotonicMs() + ARRIVAL.withinMs;
     while (isArriving?.(this.#store.service) === true && !signal.aborted && clock.monotonicMs() < untilMs) {
@@ -166,6 +166,6 @@ export class Sender {
     const now = { ...before, ...change };
     this.sending = now;
     const matters = (before.position === null) !== (now.position === null) || before.problem !== now.problem;
-    if (matters && !this.#ending.signal.aborted) this.#means.changed(this.#store.service);
+    if (matters && !this.#ending.signal.aborted) this.#deps.changed(this.#store.service);
   }
 }

@@ -5,7 +5,7 @@ import { messageOf } from '../../system/errors.ts';
 import { readNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
 import { endOf, isFull, nameOf, newestChain } from './chain.ts';
-import { DAY_MS, KEEP_MS, type Means } from './deps.ts';
+import { DAY_MS, type Deps, KEEP_MS } from './deps.ts';
 import type { HoldOrder } from './guard/protocol.ts';
 import { Damaged, firstOfEach, openPiece, type Pages, writePiece } from './piece.ts';
 import { inspect, restore } from './restore.ts';
@@ -28,22 +28,22 @@ const SNAPSHOT_MS = 6 * 3_600_000;
 const CATCH_UP_MS = 100;
 
 /** Keeps the pieces of a database few, and proves them once a day. One after the other: a merge drops positions. */
-export async function keepUp(means: Means, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
-  const everyMs = Math.min(EVERY_MS, means.proveEveryMs ?? DAY_MS);
+export async function keepUp(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+  const everyMs = Math.min(EVERY_MS, deps.proveEveryMs ?? DAY_MS);
   let thinned: number | null = null;
   for (let times = 1; ; times++) {
-    await pause(means.timers, everyMs, signal);
+    await pause(deps.timers, everyMs, signal);
     if (signal.aborted) return;
     const { position, problem } = sent.sending;
     if (position === null || problem !== null) continue;
     // What keeps these from the bucket or the disk stops the sender too, which says so.
-    if (position !== thinned || times % IDLE_TIMES === 0) await thin(means, sent, signal).catch(() => {});
+    if (position !== thinned || times % IDLE_TIMES === 0) await thin(deps, sent, signal).catch(() => {});
     thinned = position;
-    await proveIfDue(means, store, sent, signal).catch(() => {});
+    await proveIfDue(deps, store, sent, signal).catch(() => {});
   }
 }
 
-async function thin({ clock, keepMs = KEEP_MS }: Means, sent: Sent, signal: AbortSignal): Promise<void> {
+async function thin({ clock, keepMs = KEEP_MS }: Deps, sent: Sent, signal: AbortSignal): Promise<void> {
   const { shelf } = sent;
   const stored = sent.sending.position ?? 0;
   const pieces = await shelf.list();
@@ -73,40 +73,40 @@ async function* newestPages(shelf: PieceShelf, run: readonly StoredPiece[], page
   }
 }
 
-async function proveIfDue(means: Means, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
-  const { clock, proveEveryMs = DAY_MS } = means;
+async function proveIfDue(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+  const { clock, proveEveryMs = DAY_MS } = deps;
   const note = join(sent.order.directory, 'proof.json');
   const last = await readNote<{ dueMs: number; failures: number }>(note);
   const plan = (inMs: number, failures: number): Promise<void> =>
     writeNote(note, { dueMs: clock.wallMs() + Math.min(inMs, proveEveryMs), failures });
   if (last === null || last.dueMs > clock.wallMs() + proveEveryMs) return plan(proveEveryMs, 0);
-  if (last.dueMs > clock.wallMs() || signal.aborted || (await means.isBusy(store.service))) return;
+  if (last.dueMs > clock.wallMs() || signal.aborted || (await deps.isBusy(store.service))) return;
   try {
-    await prove(means, store, sent, signal);
+    await prove(deps, store, sent, signal);
     await plan(proveEveryMs, 0);
   } catch (error) {
     if (signal.aborted) return;
     const reason = `The copy of ${store.id} of ${store.service} could not be proven: ${messageOf(error)}.`;
-    if (last.failures > 0) means.alarm(store.service, refusal('copy-unproven', reason));
+    if (last.failures > 0) deps.alarm(store.service, refusal('copy-unproven', reason));
     await plan(AGAIN_MS, last.failures + 1);
   }
 }
 
 /** A true copy of a damaged database is refused too. That must show while its home can still mend it. */
-async function checkAsFailover(means: Means, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
-  const verdict = await inspect({ kind: 'check', file, isRoutine: true }, means.timers, signal);
+async function checkAsFailover(deps: Deps, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
+  const verdict = await inspect({ kind: 'check', file, isRoutine: true }, deps.timers, signal);
   const named = `The database ${store.id} of ${store.service}`;
   if (verdict.kind === 'doubtful') {
-    means.warn?.(`${named} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);
+    deps.warn?.(`${named} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);
   } else if (verdict.kind === 'damaged') {
     const reason = `${named} is damaged, so a failover or a move would refuse it: ${verdict.because}.`;
-    means.alarm(store.service, refusal('database-damaged', reason));
+    deps.alarm(store.service, refusal('database-damaged', reason));
   }
 }
 
 /** Restores a position from the bucket, compares every page, and checks it. The pages become the next full piece. */
-async function prove(means: Means, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
-  const { guard, timers } = means;
+async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+  const { guard, timers } = deps;
   const { shelf, order } = sent;
   const [source, file] = [join(order.directory, 'snapshot'), join(order.directory, 'restored')];
   try {
@@ -122,13 +122,13 @@ async function prove(means: Means, store: StorePlace, sent: Sent, signal: AbortS
     );
     if (fault === null) {
       if (!chain.every(isFull)) await shelf.store(nameOf({ from: 0, to: position }), source, signal);
-      return await checkAsFailover(means, store, file, signal);
+      return await checkAsFailover(deps, store, file, signal);
     }
     await guard.ask('renew', order);
     for (const path of [source, file]) await rename(path, `${path}.differing`);
     const what = `The copy of ${store.id} of ${store.service} differed from the database at position ${position}`;
     const kept = `A full copy replaces it. Both are kept as ${order.directory}/*.differing.`;
-    means.alarm(store.service, refusal('copy-differs', `${what}: ${fault}. ${kept}`));
+    deps.alarm(store.service, refusal('copy-differs', `${what}: ${fault}. ${kept}`));
   } finally {
     // Deleting a large file takes time, which the cut of a move does not have.
     const removed = Promise.allSettled([source, file].map((path) => rm(path, { force: true })));

@@ -10,16 +10,16 @@ import type { BlobBucket } from '@idunn/region';
 import { type Minio, NO_MINIO, startMinio } from '../s3/testing/minio.ts';
 import { filesOf, found, Lists } from './lists.ts';
 import { fetchFilesAt } from './moment.ts';
-import { blobsAmong, type FileSite, siteOf, treeOf, valueOf } from './testing/site.ts';
+import { blobsAmong, type FileContext, siteOf, treeOf, valueOf } from './testing/site.ts';
 
 const AMPLE_MS = 60_000;
 const AWAY = refused(refusal('bucket-unreachable', 'The store is away.'));
 
-const finish = async ({ copier, store }: FileSite, stamp = 1): Promise<number> =>
+const finish = async ({ copier, store }: FileContext, stamp = 1): Promise<number> =>
   valueOf(await copier.finish(store, stamp, AMPLE_MS));
-const fetched = async ({ copier, store }: FileSite, position: number, stamp = 1): Promise<string> =>
+const fetched = async ({ copier, store }: FileContext, position: number, stamp = 1): Promise<string> =>
   valueOf(await copier.fetch(store, { stamp, position })).path;
-const positionOf = ({ copier, store }: FileSite): number => copier.sending(store)?.position ?? 0;
+const positionOf = ({ copier, store }: FileContext): number => copier.sending(store)?.position ?? 0;
 const reasonOf = (outcome: { ok: boolean; refusal?: { reason: string } }): string =>
   outcome.refusal?.reason ?? 'no refusal';
 
@@ -42,9 +42,9 @@ describe('copies of files, over a real MinIO', { skip: NO_MINIO, timeout: 120_00
       [next, 2],
     ] as const;
     const moments: number[] = [];
-    for (const [index, [site, stamp]] of copies.entries()) {
-      site.write('page', `version ${index}`);
-      moments.push((await new Lists(bucket, site.store, stamp).read(await finish(site, stamp))).untilMs);
+    for (const [index, [context, stamp]] of copies.entries()) {
+      context.write('page', `version ${index}`);
+      moments.push((await new Lists(bucket, context.store, stamp).read(await finish(context, stamp))).untilMs);
     }
     const pageAt = async (atMs: number): Promise<string> => {
       const work = fs.mkdtempSync(join(next.store.work, 'moment-'));
@@ -244,7 +244,8 @@ describe('copies of files, over a real MinIO', { skip: NO_MINIO, timeout: 120_00
     assert.deepEqual(treeOf(await fetched(other, await finish(home))), [], 'a store that was never made is empty');
     home.write('a', 'one');
     const position = await finish(home);
-    const reaches = (site: FileSite, at: number) => site.copier.reaches(site.store, { stamp: 1, position: at });
+    const reaches = (context: FileContext, at: number) =>
+      context.copier.reaches(context.store, { stamp: 1, position: at });
     assert.deepEqual(await reaches(home.again(), position), seen(true));
     assert.deepEqual(await reaches(home, position + 1), seen(false));
     assert.deepEqual(await reaches(other, position), seen(false));

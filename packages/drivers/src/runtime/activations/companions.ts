@@ -25,7 +25,7 @@ const runSchema = z.strictObject({
 });
 type RunRecord = z.infer<typeof runSchema>;
 
-export interface CompanionSite {
+export interface CompanionContext {
   readonly runtime: string;
   readonly join: (request: JoinRequest) => Promise<Outcome<JoinedProcess>>;
   readonly joined: (activation: string) => Promise<readonly JoinedProcess[]>;
@@ -34,13 +34,13 @@ export interface CompanionSite {
 
 /** Counts and proves the runs of companions. When one starts again is continuity's to decide. */
 export class Companions implements CompanionPort {
-  readonly #site: CompanionSite;
+  readonly #context: CompanionContext;
   readonly #turns = new Turns();
   /** By their `ended`, which every view of one process shares. */
   readonly #followed = new WeakSet<JoinedProcess['ended']>();
 
-  constructor(site: CompanionSite) {
-    this.#site = site;
+  constructor(context: CompanionContext) {
+    this.#context = context;
   }
 
   startCompanion({ run, sealed, ...request }: CompanionRequest): Promise<Outcome<CompanionRun>> {
@@ -49,10 +49,10 @@ export class Companions implements CompanionPort {
     return this.#turns.take(activation, async () => {
       const file = this.#file(activation, name);
       const before = readRun(file);
-      let process = (await this.#site.joined(activation)).find((one) => one.name === name);
+      let process = (await this.#context.joined(activation)).find((one) => one.name === name);
       if (process === undefined) {
         if (before !== null && before.run >= run) return ok(endedRun(name, before));
-        const joined = await this.#site.join(request);
+        const joined = await this.#context.join(request);
         if (!joined.ok) return joined;
         process = joined.value;
       }
@@ -73,7 +73,7 @@ export class Companions implements CompanionPort {
 
   async stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>> {
     const running = await this.#turns.take(activation, async () => {
-      const found = (await this.#site.joined(activation)).filter(({ name }) => names.includes(name));
+      const found = (await this.#context.joined(activation)).filter(({ name }) => names.includes(name));
       for (const process of found) {
         const file = this.#file(activation, process.name);
         await writeRun(file, { ...recordOf(process, readRun(file)), how: 'was stopped for a deployment', asked: true });
@@ -88,7 +88,7 @@ export class Companions implements CompanionPort {
 
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>> {
     return this.#turns.take(activation, async () => {
-      const joined = await this.#site.joined(activation);
+      const joined = await this.#context.joined(activation);
       const runs = names.flatMap((name) => {
         const record = readRun(this.#file(activation, name));
         const process = joined.find((one) => one.name === name);
@@ -121,11 +121,11 @@ export class Companions implements CompanionPort {
       .then((exit) => this.#turns.take(activation, () => note(exit)))
       // On a full disk only the exit code is lost.
       .catch(() => {})
-      .then(() => this.#site.tell({ kind: 'companion-ended', target, activation }));
+      .then(() => this.#context.tell({ kind: 'companion-ended', target, activation }));
   }
 
   #directory(activation: string): string {
-    return join(activationFiles(this.#site.runtime, activation).own, 'companions');
+    return join(activationFiles(this.#context.runtime, activation).own, 'companions');
   }
 
   #file(activation: string, name: string): string {

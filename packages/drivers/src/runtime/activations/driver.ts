@@ -15,7 +15,7 @@ import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
 import { Companions } from './companions.ts';
-import { type LaunchSite, launchWords } from './launch-words.ts';
+import { type LaunchInput, launchWords } from './launch-words.ts';
 import { type LogLimits, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
@@ -239,7 +239,7 @@ export async function prepareStart(
   options: WorkloadDriverOptions,
   request: LaunchRequest,
   log: string,
-  compiled: LaunchSite['compiled'] = {},
+  compiled: LaunchInput['compiled'] = {},
 ): Promise<Outcome<StartRequest>> {
   const { activation } = request.activation;
   const files = activationFiles(options.roots.runtime, activation);

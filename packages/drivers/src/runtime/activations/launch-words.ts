@@ -33,7 +33,7 @@ export interface BecomingWords {
   readonly module?: string;
 }
 
-export interface LaunchSite {
+export interface LaunchInput {
   readonly launch: LaunchContract;
   readonly state: StateContract | null;
   readonly activation: Activation;
@@ -52,75 +52,75 @@ const IS_ROOT = process.geteuid?.() === 0;
 const NO_BYTECODE = { PYTHONDONTWRITEBYTECODE: '1' } as const;
 
 /** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
-export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
-  const { program, becomes } = site.launch;
-  const head = program.kind === 'image' ? ok(imageHead(program, site)) : packagedHead(program, site);
+export function launchWords(context: LaunchInput): Outcome<LaunchWords> {
+  const { program, becomes } = context.launch;
+  const head = program.kind === 'image' ? ok(imageHead(program, context)) : packagedHead(program, context);
   if (!head.ok) return head;
-  const tail = fillWords(site.launch.args, site);
+  const tail = fillWords(context.launch.args, context);
   if (!tail.ok) return tail;
   const environment: Record<string, string> = {};
-  for (const [name, value] of Object.entries(site.launch.environment)) {
-    const word = fillWord(value, site);
+  for (const [name, value] of Object.entries(context.launch.environment)) {
+    const word = fillWord(value, context);
     if (!word.ok) return word;
     environment[name] = word.value;
   }
   return ok({
     argv: [...head.value.argv, ...tail.value],
     environment: {
-      ...(IS_ROOT && site.launch.identity === undefined && NO_BYTECODE),
+      ...(IS_ROOT && context.launch.identity === undefined && NO_BYTECODE),
       ...environment,
-      IDUNN_ACTIVATION: site.activation.activation,
-      IDUNN_ACTIVATION_DIRECTORY: site.activationDirectory,
+      IDUNN_ACTIVATION: context.activation.activation,
+      IDUNN_ACTIVATION_DIRECTORY: context.activationDirectory,
     },
-    entry: (becomes ?? program).kind === 'interpreter' ? packagedFile(becomes ?? program, site) : null,
+    entry: (becomes ?? program).kind === 'interpreter' ? packagedFile(becomes ?? program, context) : null,
     cwd: head.value.cwd,
-    ...(becomes === undefined ? {} : { becomes: becomingWords(becomes, site) }),
+    ...(becomes === undefined ? {} : { becomes: becomingWords(becomes, context) }),
   });
 }
 
 type Head = Pick<LaunchWords, 'argv' | 'cwd'>;
 
 /** The first word is the image's name or its archive. Its manager puts the image's own words there. */
-const imageHead = (program: ImageProgram, site: LaunchSite): Head => ({
-  argv: [typeof program.image === 'string' ? program.image : packagedFile(program, site)],
+const imageHead = (program: ImageProgram, context: LaunchInput): Head => ({
+  argv: [typeof program.image === 'string' ? program.image : packagedFile(program, context)],
   cwd: '/',
 });
 
-function packagedHead(program: Exclude<LaunchProgram, ImageProgram>, site: LaunchSite): Outcome<Head> {
-  const { cwd } = site.launch;
-  const file = packagedFile(program, site);
+function packagedHead(program: Exclude<LaunchProgram, ImageProgram>, context: LaunchInput): Outcome<Head> {
+  const { cwd } = context.launch;
+  const file = packagedFile(program, context);
   const { artifact, path } = program.kind === 'artifact' ? program : program.entry;
-  const root = site.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
-  const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), site);
+  const root = context.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
+  const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), context);
   if (!own.ok) return own;
-  const named = site.compiled?.[`${artifact}/${path}`] ?? file;
+  const named = context.compiled?.[`${artifact}/${path}`] ?? file;
   const argv: Head['argv'] =
     program.kind === 'artifact'
       ? [file]
-      : [interpreterFile(program, site.artifactFile), ...own.value, program.module ?? named];
+      : [interpreterFile(program, context.artifactFile), ...own.value, program.module ?? named];
   return ok({ argv, cwd: root === file ? dirname(file) : root });
 }
 
-function packagedFile(program: LaunchProgram, { artifactFile }: LaunchSite): string {
+function packagedFile(program: LaunchProgram, { artifactFile }: LaunchInput): string {
   const { artifact = '', path = '' } = packagedOf(program) ?? {};
   return artifactFile(artifact, path);
 }
 
-function becomingWords(program: LaunchProgram, site: LaunchSite): BecomingWords {
-  const file = packagedFile(program, site);
+function becomingWords(program: LaunchProgram, context: LaunchInput): BecomingWords {
+  const file = packagedFile(program, context);
   if (program.kind !== 'interpreter') return { program: file, file };
   const { module } = program;
   const named = module === undefined ? {} : { module };
-  return { program: interpreterFile(program, site.artifactFile), file, ...named };
+  return { program: interpreterFile(program, context.artifactFile), file, ...named };
 }
 
-const interpreterFile = (program: HostInterpreter | SealedInterpreter, artifactFile: LaunchSite['artifactFile']) =>
+const interpreterFile = (program: HostInterpreter | SealedInterpreter, artifactFile: LaunchInput['artifactFile']) =>
   program.origin === 'host' ? program.path : artifactFile(program.artifact, '');
 
-function fillWords(values: readonly LaunchValue[], site: LaunchSite): Outcome<readonly string[]> {
+function fillWords(values: readonly LaunchValue[], context: LaunchInput): Outcome<readonly string[]> {
   const words: string[] = [];
   for (const value of values) {
-    const word = fillWord(value, site);
+    const word = fillWord(value, context);
     if (!word.ok) return word;
     words.push(word.value);
   }
@@ -128,20 +128,20 @@ function fillWords(values: readonly LaunchValue[], site: LaunchSite): Outcome<re
 }
 
 /** One word of a contract with its slots filled. */
-export function fillWord(value: LaunchValue, site: LaunchSite): Outcome<string> {
+export function fillWord(value: LaunchValue, context: LaunchInput): Outcome<string> {
   if ('literal' in value) return ok(value.literal);
   if ('parts' in value) {
-    const parts = fillWords(value.parts, site);
+    const parts = fillWords(value.parts, context);
     return parts.ok ? ok(parts.value.join('')) : parts;
   }
-  const word = slotValue(value.slot, site);
+  const word = slotValue(value.slot, context);
   return word === null
     ? refused(refusal('launch-slot-unknown', `The launch slot ${value.slot} cannot be filled here.`))
     : ok(word);
 }
 
-function slotValue(slot: string, site: LaunchSite): string | null {
-  const { state, activation, activationDirectory, artifactFile, compiled } = site;
+function slotValue(slot: string, context: LaunchInput): string | null {
+  const { state, activation, activationDirectory, artifactFile, compiled } = context;
   const [name, id] = splitOnce(slot, ':');
   switch (name) {
     case 'state-path': {

@@ -101,7 +101,7 @@ export class Mint {
     };
     const { launch, state, health } = request;
     const runs = chooseUser(launch, state, launch.identity === undefined ? [] : await this.#usersInTurn());
-    const site = {
+    const context = {
       launch,
       state,
       activation,
@@ -110,9 +110,9 @@ export class Mint {
         this.#options.artifactFile(request.expected.release, artifact, path),
       runs,
     };
-    const passable = await openWay(site, runs);
+    const passable = await openWay(context, runs);
     if (!passable.ok) return passable;
-    const probe = probeWords(health, site);
+    const probe = probeWords(health, context);
     if (!probe.ok) return probe;
     const kept = await rememberSecrets(this.#options, activation.target, request.activation, keys.value.secrets);
     if (!kept.ok) return kept;

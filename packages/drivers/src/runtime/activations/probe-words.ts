@@ -2,7 +2,7 @@ import type { MintRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Probe } from '@idunn/release';
 import { type RunsAs, userWords } from '../../system/user/words.ts';
-import { fillWord, type LaunchSite, launchWords } from './launch-words.ts';
+import { fillWord, type LaunchInput, launchWords } from './launch-words.ts';
 
 /** A probe for one activation: a command in the program's own environment and directory, every slot filled. */
 export type ProbeWords =
@@ -20,16 +20,16 @@ export type ProbeWords =
  */
 export function probeWords(
   health: MintRequest['health'],
-  site: LaunchSite & { readonly runs: RunsAs | null },
+  context: LaunchInput & { readonly runs: RunsAs | null },
 ): Outcome<ProbeWords | null> {
   if (health.kind === 'idunn') return ok(null);
   const { probe } = health;
   if (probe.kind !== 'command') return ok(probe);
-  const words = launchWords(site);
+  const words = launchWords(context);
   if (!words.ok) return words;
-  const argv: string[] = [...userWords(site.runs)];
+  const argv: string[] = [...userWords(context.runs)];
   for (const value of probe.argv) {
-    const word = fillWord(value, site);
+    const word = fillWord(value, context);
     if (!word.ok) return word;
     argv.push(word.value);
   }

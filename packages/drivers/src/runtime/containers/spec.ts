@@ -19,7 +19,7 @@ const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', wri
 const ADJUSTABLE = ['Memory', 'CpuQuota', 'PidsLimit'] as const;
 const GIVEN = 'idunn.given';
 
-export interface SpecSite {
+export interface SpecContext {
   readonly labels: Readonly<Record<string, string>>;
   readonly user: string;
   readonly node: OwnNode;
@@ -33,7 +33,7 @@ export interface SpecSite {
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
-  { labels, user, node, copy, output }: SpecSite,
+  { labels, user, node, copy, output }: SpecContext,
 ): Promise<Outcome<ContainerSpec>> {
   const { contract, request, words, runs, paths } = start;
   const root = request.state?.root;

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
 import { createDigestMemo } from '@idunn/release';
-import { digestBook } from './digest-cache.ts';
+import { digestCache } from './digest-cache.ts';
 import { FileDigests, REMEMBERED_FILES } from './file-digests.ts';
 
 const LATER_MS = 10_000;
@@ -30,7 +30,7 @@ function bench(t: TestContext) {
     book,
     /** What a daemon that begins then knows of the program without reading it. */
     daemon: (bootId = 'boot', wallMs = statSync(program).ctimeMs + LATER_MS) => {
-      const kept = digestBook(book, { bootId, wallMs: () => wallMs });
+      const kept = digestCache(book, { bootId, wallMs: () => wallMs });
       return { known: [...kept.known], digests: new FileDigests(kept) };
     },
   };
@@ -88,7 +88,7 @@ test('files of every length are digested whole, and one that is known is not rea
 
 test('a book that is full is begun anew, and never grows beyond it', (t) => {
   const { book } = bench(t);
-  const kept = digestBook(book, { bootId: 'boot', wallMs: () => LATER_MS });
+  const kept = digestCache(book, { bootId: 'boot', wallMs: () => LATER_MS });
   for (let n = 0; n <= REMEMBERED_FILES; n += 1) kept.keep(`1:${n}:1:1:1`, digestBytes('bytes'), 0n);
   assert.deepEqual(readFileSync(book, 'utf8').split('\n'), [
     'boot',

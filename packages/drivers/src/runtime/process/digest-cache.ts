@@ -24,7 +24,7 @@ const LINE = /^=(\d+:\d+:\d+:\d+:\d+) (\S+)$/;
  * digest; when it is full it is begun anew. It lies where the tickets lie and is trusted as they are. Whatever is amiss
  * with it, files are read again.
  */
-export function digestBook(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'>): KeptDigests {
+export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'>): KeptDigests {
   const begin = `${clock.bootId}\n`;
   const text = readOwn(file);
   const lines = text?.startsWith(begin) === true ? text.slice(begin.length).split('\n') : null;

@@ -11,7 +11,7 @@ import type { Ports } from '../activations/ports.ts';
 import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
 import type { GatedStarts, LocalProcesses, ManagedStarts, SeparateUsers, Supervisor } from '../supervisor/port.ts';
-import { digestBook } from './digest-cache.ts';
+import { digestCache } from './digest-cache.ts';
 import { Execs } from './exec/execs.ts';
 import { FileDigests } from './file-digests.ts';
 import { findProcess, statusOf } from './find.ts';
@@ -25,7 +25,7 @@ import type { ProcessDriverOptions } from './options.ts';
 import { closeOutput } from './output.ts';
 import { markGone, processFiles } from './process-files.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
-import { clearGroups, groupOf, handleOf, type ProcessSite, startProgram } from './start.ts';
+import { clearGroups, groupOf, handleOf, type ProcessContext, startProgram } from './start.ts';
 import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
 import { warningsAbout } from './stray-databases.ts';
@@ -50,7 +50,7 @@ export interface ProcessDriver
     Pick<Joining, 'joined' | 'withoutJoined'> {
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
-  readonly site: ProcessSite;
+  readonly context: ProcessContext;
 }
 
 export function createProcessDriver(options: ProcessDriverOptions): ProcessDriver {
@@ -67,14 +67,14 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
-): Required<Supervisor<ProcessHandle>> & { readonly site: ProcessSite } {
+): Required<Supervisor<ProcessHandle>> & { readonly context: ProcessContext } {
   const { fleet, roots, clock, timers, rehearsal, killMs = KILL_MS } = options;
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   const from = ownStandpoint(clock.bootId);
   const room = options.controlGroups === 'never' ? null : findGroupRoom(hierarchies, fleet, options.delegated);
   const unified = room?.hierarchy ?? null;
   const machine = { from, hierarchies, room, prlimit: findPrlimit() };
-  const digests = new FileDigests(digestBook(join(roots.runtime, 'digests'), clock), options.digests?.recall);
+  const digests = new FileDigests(digestCache(join(roots.runtime, 'digests'), clock), options.digests?.recall);
   const launches = new Launches(roots.runtime);
   const mounted = hierarchies.find(({ name }) => name === 'unified') ?? null;
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
@@ -103,8 +103,8 @@ export function createProcessSupervisor(
       deaths.look(name);
       joinedDeaths.look(name.replace('.', '/'));
     };
-    const site = { options, machine, digests, killMs, onHint };
-    loaded ??= import('./managed/supervisor.ts').then((module) => new module.ManagedSupervisor(managers, site));
+    const context = { options, machine, digests, killMs, onHint };
+    loaded ??= import('./managed/supervisor.ts').then((module) => new module.ManagedSupervisor(managers, context));
     return loaded;
   }
 
@@ -135,7 +135,7 @@ export function createProcessSupervisor(
   }
 
   return {
-    site: { options, machine, digests },
+    context: { options, machine, digests },
     capabilities: { provesAllProcessesGone: room !== null, canGate: true, survivesReboot: false },
     prepare: async (activation) => makeFifo(filesOf(activation).alive),
     async start(request) {

@@ -13,7 +13,7 @@ import { readTicket, type Ticket } from './ticket.ts';
 /** What `env`, `nice` and their like stay at most on the way from a start script to its program, in milliseconds. */
 const PASSING_MS = 100;
 
-interface ObservationSite {
+interface ObservationContext {
   readonly files: ProcessFiles;
   readonly digests: FileDigests;
   readonly from: Standpoint;
@@ -24,20 +24,20 @@ interface ObservationSite {
 export async function observeProcess(
   handle: ProcessHandle,
   release: Digest,
-  site: ObservationSite,
+  context: ObservationContext,
 ): Promise<Evidence<ObservedRuntime<ProcessIdentity>>> {
-  const living = vital(handle.identity, site.from);
+  const living = vital(handle.identity, context.from);
   if (living.kind !== 'seen') return living;
-  const ticket = readTicket(site.files);
+  const ticket = readTicket(context.files);
   if (ticket === null || ticket === 'damaged') return unknown(`the ticket of ${handle.activation} cannot be read`);
   if (ticket.release !== release) return unknown(`it was started from release ${ticket.release}`);
-  const observed = await look(handle, ticket, site);
+  const observed = await look(handle, ticket, context);
   if (ticket.becomes === undefined || observed.kind !== 'seen') return observed;
   const { argv, gate } = observed.value;
   if (argv === ticket.argv || gate !== undefined) return observed;
   // Another program that stays is told; one that a start script passes through is not.
-  await new Promise<void>((resolve) => void site.timers.after(PASSING_MS, resolve));
-  const again = await look(handle, ticket, site);
+  await new Promise<void>((resolve) => void context.timers.after(PASSING_MS, resolve));
+  const again = await look(handle, ticket, context);
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
     ? unknown('its start script is on the way to its program')
     : again;
@@ -50,7 +50,7 @@ export async function observeProcess(
 async function look(
   { identity }: ProcessHandle,
   ticket: Ticket,
-  { files, digests, from }: ObservationSite,
+  { files, digests, from }: ObservationContext,
 ): Promise<Evidence<ObservedRuntime<ProcessIdentity>>> {
   try {
     const executablePath = `/proc/${identity.pid}/exe`;

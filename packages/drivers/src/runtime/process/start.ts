@@ -34,13 +34,13 @@ export interface ProcessHost {
 }
 
 /** What the process driver shares with others that start programs. */
-export interface ProcessSite {
+export interface ProcessContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly digests: FileDigests;
 }
 
-export interface StartSite {
+export interface StartContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly files: ProcessFiles;
@@ -53,13 +53,13 @@ export interface StartSite {
 }
 
 /** Starts the program of an activation once, ever: an earlier start is found and returned (I1, I6). */
-export async function startProgram(request: StartRequest, site: StartSite): Promise<Outcome<ProcessHandle>> {
+export async function startProgram(request: StartRequest, context: StartContext): Promise<Outcome<ProcessHandle>> {
   const { activation } = request.activation;
-  const { files, machine } = site;
+  const { files, machine } = context;
   const expectedGroup = groupOf(machine, activation);
   const unified = machine.room?.hierarchy ?? null;
   const earlier = await findProcess({ activation, files, from: machine.from, unified, expectedGroup });
-  return earlierStart(request, earlier, files) ?? startFirst(request, site, expectedGroup);
+  return earlierStart(request, earlier, files) ?? startFirst(request, context, expectedGroup);
 }
 
 /** What a repeated start answers; `null` if it is the first. */
@@ -80,18 +80,18 @@ export function earlierStart(
 
 async function startFirst(
   request: StartRequest,
-  site: StartSite,
+  context: StartContext,
   group: string | null,
 ): Promise<Outcome<ProcessHandle>> {
-  const { files, machine, options } = site;
+  const { files, machine, options } = context;
   const { activation } = request.activation;
   const [program] = request.command.argv;
-  const running = await executed(request.command, site.digests);
+  const running = await executed(request.command, context.digests);
   if (!running.ok) return running;
   const { words, marks } = running.value;
   const runs = await runsAs(request, files);
   // A rehearsal has the writable paths in its sandbox.
-  const opened = site.dress === undefined ? await namespaceFor(request, runs, options) : ok(null);
+  const opened = context.dress === undefined ? await namespaceFor(request, runs, options) : ok(null);
   if (!opened.ok) return opened;
   using namespace = opened.value;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
@@ -113,9 +113,9 @@ async function startFirst(
     groups,
     namespace,
     ...(launcher === null
-      ? site.dress === undefined
+      ? context.dress === undefined
         ? { words, wrapper: [...wrapper, ...become], aliveAt: ALIVE_DESCRIPTOR }
-        : { words: await site.dress(words), wrapper, aliveAt: ALIVE_DESCRIPTOR }
+        : { words: await context.dress(words), wrapper, aliveAt: ALIVE_DESCRIPTOR }
       : { words: launcher.words, wrapper: become, aliveAt: ALIVE_PAST_LAUNCHER }),
   };
   const child = await giveBirth(birth);
@@ -124,7 +124,7 @@ async function startFirst(
     return child;
   }
   const identity = identify(child.value.pid, group, machine.from);
-  child.value.on('exit', site.onExit);
+  child.value.on('exit', context.onExit);
   if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
   const handle: ProcessHandle = {
     version: 1,

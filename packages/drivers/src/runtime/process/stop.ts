@@ -8,7 +8,7 @@ import { carriersOf } from './carriers.ts';
 import { watchPipe } from './death-pipe.ts';
 import { descendants } from './others.ts';
 
-export interface StopSite {
+export interface StopContext {
   readonly from: Standpoint;
   readonly timers: Timers;
   readonly unified: Hierarchy | null;
@@ -20,32 +20,32 @@ export interface StopSite {
 }
 
 /** Ends a tree and answers what was then seen; every wait ends with the evidence (F25). */
-export function stopTree(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
+export function stopTree(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
   const { identity } = handle;
-  if (identity.bootId !== site.from.bootId) {
+  if (identity.bootId !== context.from.bootId) {
     // Nothing outlives a boot.
     return Promise.resolve({ kind: 'gone', proof: 'tree-empty', forced: false });
   }
-  if (identity.controlGroup === null) return stopAlone(handle, graceMs, site);
-  if (site.unified === null) {
+  if (identity.controlGroup === null) return stopAlone(handle, graceMs, context);
+  if (context.unified === null) {
     return Promise.resolve({ kind: 'unknown', because: 'the control group hierarchy is not mounted any more' });
   }
-  return stopGroup(join(site.unified.mount, identity.controlGroup), graceMs, site);
+  return stopGroup(join(context.unified.mount, identity.controlGroup), graceMs, context);
 }
 
 export async function stopGroup(
   directory: string,
   graceMs: number,
-  site: Pick<StopSite, 'from' | 'timers' | 'killMs'>,
+  context: Pick<StopContext, 'from' | 'timers' | 'killMs'>,
 ): Promise<StopAnswer> {
   const living = populated(directory);
   if (living.kind === 'unknown') return living;
   if (living.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
-  askMembers(directory, site.from);
-  const asked = await whenEmpty(directory, graceMs, site.timers);
+  askMembers(directory, context.from);
+  const asked = await whenEmpty(directory, graceMs, context.timers);
   if (asked.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
   killGroup(directory);
-  const killed = await whenEmpty(directory, site.killMs, site.timers);
+  const killed = await whenEmpty(directory, context.killMs, context.timers);
   if (killed.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: true };
   return killed.kind === 'unknown'
     ? killed
@@ -64,16 +64,16 @@ function askMembers(directory: string, from: Standpoint): void {
 }
 
 /** Without a control group: whoever can be found of the tree is asked, then killed. */
-async function stopAlone(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
-  const asked = await end(handle, 'SIGTERM', graceMs, site);
-  const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', site.killMs, site, asked.processes) : asked;
+async function stopAlone(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
+  const asked = await end(handle, 'SIGTERM', graceMs, context);
+  const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', context.killMs, context, asked.processes) : asked;
   if (killed.kind === 'unknown') return killed;
   if (killed.kind === 'left') {
     const pids = killed.processes.map(({ pid }) => pid).join(', ');
     return { kind: 'unknown', because: `processes ${pids} outlive SIGKILL` };
   }
   // Who was not found is no proof that none is left.
-  return site.singleProcess
+  return context.singleProcess
     ? { kind: 'gone', proof: 'single-process', forced: asked.kind === 'left' }
     : { kind: 'parent-gone' };
 }
@@ -91,29 +91,32 @@ async function end(
   { activation, identity }: ProcessHandle,
   name: 'SIGTERM' | 'SIGKILL',
   withinMs: number,
-  site: StopSite,
+  context: StopContext,
   known: readonly ProcessIdentity[] = [],
 ): Promise<Ended> {
   const over = new AbortController();
-  const withdraw = site.timers.after(withinMs, () => over.abort());
+  const withdraw = context.timers.after(withinMs, () => over.abort());
   const told = new Map<string, ProcessIdentity>();
   try {
     for (let first = true; ; first = false) {
-      const main = vital(identity, site.from);
+      const main = vital(identity, context.from);
       if (main.kind === 'unknown') return main;
-      const isAlone = first && site.singleProcess && main.kind === 'seen';
-      const others = isAlone ? [] : [...descendants(identity, site.from), ...(await carriersOf(activation, site.from))];
+      const isAlone = first && context.singleProcess && main.kind === 'seen';
+      const others = isAlone
+        ? []
+        : [...descendants(identity, context.from), ...(await carriersOf(activation, context.from))];
       for (const one of [identity, ...known, ...others]) {
         const key = `${one.pid}:${one.startTime}`;
         if (told.has(key)) continue;
         told.set(key, one);
-        signal(one, name, site.from);
+        signal(one, name, context.from);
       }
-      const living = (): ProcessIdentity[] => [...told.values()].filter((one) => vital(one, site.from).kind === 'seen');
+      const living = (): ProcessIdentity[] =>
+        [...told.values()].filter((one) => vital(one, context.from).kind === 'seen');
       const processes = living();
       // A main process that dies at once must not skip the search for what it left behind.
       if (processes.length === 0 && !isAlone) return { kind: 'gone' };
-      await Promise.all(processes.map((one) => whenGone(one, over.signal, site)));
+      await Promise.all(processes.map((one) => whenGone(one, over.signal, context)));
       if (over.signal.aborted && living().length > 0) return { kind: 'left', processes: living() };
     }
   } finally {
@@ -126,7 +129,7 @@ const SOON_MS = 2;
 const SLOW_MS = 100;
 
 /** Resolves when exactly this process is gone, or when the time is over. */
-function whenGone(identity: ProcessIdentity, over: AbortSignal, { from, timers, fifo }: StopSite): Promise<void> {
+function whenGone(identity: ProcessIdentity, over: AbortSignal, { from, timers, fifo }: StopContext): Promise<void> {
   return new Promise((resolve) => {
     let everyMs: number = SLOW_MS;
     let withdrawLook = (): void => {};

@@ -60,14 +60,14 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     const { name, contract, request, runs } = asked;
     const unit = unitName(fleet, contract, name);
     const environmentFile = environmentOf(name);
-    const site = {
+    const context = {
       unit,
       files: filesOf(name),
       output: outputOf(name),
       environmentFile,
       daemonUnit: await daemonUnit(),
     };
-    const properties = unitProperties(asked, site);
+    const properties = unitProperties(asked, context);
     await makeDirectory(dirname(environmentFile));
     await placePrivate(environmentFile, environmentText(asked.words.environment));
     known.set(unitPath(unit), name);

@@ -25,8 +25,8 @@ function propertiesOf(contract: Partial<SystemdContract> = {}, limits = {}): Rec
     runs: { uid: 901, gid: 801, stateGid: 700 },
     paths: { read: ['/opt', '/home/ada/node'], write: ['/run/idunn/a/1', '/srv/shop'] },
   } as unknown as ManagedStart<SystemdContract>;
-  const site = { unit: UNIT, files: FILES, output: '/o', environmentFile: '/e', daemonUnit: null };
-  const properties = unitProperties(start, site);
+  const context = { unit: UNIT, files: FILES, output: '/o', environmentFile: '/e', daemonUnit: null };
+  const properties = unitProperties(start, context);
   return Object.fromEntries(properties.map(([name, [, value]]) => [name, value]));
 }
 

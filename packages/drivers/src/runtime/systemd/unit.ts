@@ -5,7 +5,7 @@ import type { ManagedStart } from '../supervisor/manager.ts';
 import type { UnitProperty } from './bus.ts';
 import { hardening, isCovered } from './hardening.ts';
 
-export interface UnitSite {
+export interface UnitContext {
   readonly unit: string;
   readonly files: Pick<ActivationFiles, 'secrets' | 'keptSecrets'>;
   /** Every user can read a unit's properties, and only root this file. */
@@ -24,7 +24,7 @@ const MS_REC = 0x4000;
 const ADDED = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
 
 /** The whole definition of an activation's transient unit. Pure. */
-export function unitProperties(start: Start, site: UnitSite): readonly UnitProperty[] {
+export function unitProperties(start: Start, context: UnitContext): readonly UnitProperty[] {
   const { request, words, contract, name } = start;
   return [
     ['Description', ['s', `${request.target} (Idunn, ${name})`]],
@@ -32,7 +32,7 @@ export function unitProperties(start: Start, site: UnitSite): readonly UnitPrope
     // `ExecStartEx` needs no escape, but systemd 252 cannot read it back at a reload.
     ['ExecStart', ['a(sasb)', [[words.argv[0], words.argv.map((word) => word.replaceAll('$', '$$$$')), false]]]],
     ['WorkingDirectory', ['s', words.cwd]],
-    ['EnvironmentFiles', ['a(sb)', [[site.environmentFile, false]]]],
+    ['EnvironmentFiles', ['a(sb)', [[context.environmentFile, false]]]],
     ['UnsetEnvironment', ['as', ADDED.filter((variable) => !(variable in words.environment))]],
     // I1: an activation starts once, whoever asks.
     ['Restart', ['s', 'no']],
@@ -43,12 +43,12 @@ export function unitProperties(start: Start, site: UnitSite): readonly UnitPrope
     ['OOMPolicy', ['s', 'continue']],
     ['IgnoreSIGPIPE', ['b', false]],
     // Order only: at shutdown the daemon stops first, and so takes no workload's end for a crash.
-    ['Before', ['as', site.daemonUnit === null ? [] : [site.daemonUnit]]],
-    ['StandardOutputFileToAppend', ['s', site.output]],
+    ['Before', ['as', context.daemonUnit === null ? [] : [context.daemonUnit]]],
+    ['StandardOutputFileToAppend', ['s', context.output]],
     ['StandardError', ['s', 'inherit']],
     ...user(start),
     ...hardening(contract.relaxed),
-    ...view(start, site),
+    ...view(start, context),
     ...bounds(request.launch.limits),
   ];
 }
@@ -68,7 +68,7 @@ function user({ runs, contract, request }: Start): readonly UnitProperty[] {
 }
 
 /** What the process sees of the machine's files, beyond what the hardening leaves. */
-function view({ paths, contract, request, binds = [] }: Start, { unit, files }: UnitSite): readonly UnitProperty[] {
+function view({ paths, contract, request, binds = [] }: Start, { unit, files }: UnitContext): readonly UnitProperty[] {
   const { relaxed, mounts, devices } = contract;
   const secrets = request.launch.secrets.map(({ name }) => [name, join(files.keptSecrets, name)]);
   const bind = (source: string, destination = source): unknown[] => [source, destination, false, MS_REC];

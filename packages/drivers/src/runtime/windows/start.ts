@@ -11,7 +11,7 @@ import { calls, createSuspended, giveJob, imageOf, readNumber, type Suspended } 
 import type { StartRecord } from './record.ts';
 import { commandLine, environmentBlock, unstartable } from './words.ts';
 
-export interface LaunchMeans {
+export interface LaunchDeps {
   readonly file: string;
   readonly bootId: string;
   readonly digests: FileDigests;
@@ -25,7 +25,7 @@ type Launched = Outcome<{ readonly record: StartRecord; readonly process: number
  * step this agent holds the only handle, so its death ends the process. A crash therefore leaves no record and a
  * process that never ran, or a record and a process that has ended, or a record and a process that runs (I1, I6).
  */
-export async function launch(request: StartRequest, means: LaunchMeans): Promise<Launched> {
+export async function launch(request: StartRequest, deps: LaunchDeps): Promise<Launched> {
   const { argv, environment, cwd } = request.command;
   const { activation } = request.activation;
   const [program] = argv;
@@ -41,8 +41,8 @@ export async function launch(request: StartRequest, means: LaunchMeans): Promise
     const created = createSuspended({ ...words, log: request.log, job });
     const { thread, process } = created;
     handles.push(thread, process);
-    const record = await recordOf(request, created, means);
-    if (!(await createPrivate(means.file, `${JSON.stringify(record)}\n`))) return beingStarted(activation);
+    const record = await recordOf(request, created, deps);
+    if (!(await createPrivate(deps.file, `${JSON.stringify(record)}\n`))) return beingStarted(activation);
     if (calls().ResumeThread(thread) === -1) throw windowsError('ResumeThread');
     if (!giveJob(job, process) && !hasExited(process)) throw windowsError('DuplicateHandle');
     handles.pop();
@@ -54,16 +54,16 @@ export async function launch(request: StartRequest, means: LaunchMeans): Promise
   }
 }
 
-async function recordOf(request: StartRequest, { pid, process }: Suspended, means: LaunchMeans): Promise<StartRecord> {
+async function recordOf(request: StartRequest, { pid, process }: Suspended, deps: LaunchDeps): Promise<StartRecord> {
   const session = readNumber('ProcessIdToSessionId', (value) => calls().ProcessIdToSessionId(pid, value));
-  const where = { bootId: means.bootId, session, user: userInfo().username };
+  const where = { bootId: deps.bootId, session, user: userInfo().username };
   return {
     schema: 'idunn.windows-start/v1',
     target: request.target,
     activation: request.activation.activation,
     release: request.release,
     identity: { kind: 'windows-process', pid, startTime: creationTime(process), ...where },
-    executable: (await means.digests.of(imageOf(process))).digest,
+    executable: (await deps.digests.of(imageOf(process))).digest,
     argv: digestJson(request.command.argv),
     entry: request.command.entry,
     log: request.logLimits,

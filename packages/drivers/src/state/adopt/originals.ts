@@ -5,7 +5,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { messageOf } from '../../system/errors.ts';
 import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import type { BackupFacts } from '../backup/manifest.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
@@ -56,7 +56,7 @@ export async function withOriginals<T>(
   }
 }
 
-async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, site: CopySite): Promise<void> {
+async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, context: CopyContext): Promise<void> {
   const { uid, gid } = await lstat(store.original);
   const stores = [{ id: store.id, kind: store.kind, path: basename(store.original) }];
   const orders = { from: dirname(store.original), to, stores, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
@@ -65,12 +65,12 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, si
   // SQLite opens files by name, so root reads a living database only with the rights of its owner.
   const as = isLive && process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, stateGid: null } : null;
   if (as !== null) await giveTo(dirname(to), as);
-  let copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, site);
+  let copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, context);
   await takeBack(dirname(to));
   // A dynamic user reaches its files only through a mount of its unit.
   if (copied.kind === 'denied' && as !== null) {
     await removeTree(to);
-    copied = await runCopier(asBytes, site);
+    copied = await runCopier(asBytes, context);
   }
   if (copied.kind === 'no-space' || copied.kind === 'too-large') {
     throw new Error(`${store.original} has ${copied.bytes} bytes, more than is free in ${dirname(to)}`);
@@ -92,10 +92,10 @@ export function refuseLog({ kind, original }: ForeignStore, copy: string): void 
 export async function packOriginals(
   copy: string,
   { draft, file, facts }: { readonly draft: string; readonly file: string; readonly facts: BackupFacts },
-  site: CopySite,
+  context: CopyContext,
 ): Promise<Outcome<number>> {
   await writeFile(draft, '', { flag: 'wx', mode: 0o600 });
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, site);
+  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, context);
   if (!packed.ok) return packed;
   await rename(draft, file);
   syncDirectory(dirname(file));
@@ -103,5 +103,5 @@ export async function packOriginals(
 }
 
 /** Has a helper program copy nothing, which takes as long as starting one does. */
-export const startHelper = (place: string, site: CopySite): Promise<unknown> =>
-  runCopier({ from: place, to: join(place, 'nothing'), stores: [], limitBytes: 0 }, site);
+export const startHelper = (place: string, context: CopyContext): Promise<unknown> =>
+  runCopier({ from: place, to: join(place, 'nothing'), stores: [], limitBytes: 0 }, context);

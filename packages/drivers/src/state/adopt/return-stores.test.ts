@@ -9,7 +9,7 @@ import { Scratch } from '../backup/scratch.ts';
 import { withOriginals } from './originals.ts';
 import { returnStores } from './return-stores.ts';
 
-const site = { activation: 'test', timers: systemTimers, signal: new AbortController().signal };
+const context = { activation: 'test', timers: systemTimers, signal: new AbortController().signal };
 
 /** The files of a program that was killed: its one row is only in the log. */
 function leave(directory: string, text: string): void {
@@ -43,7 +43,7 @@ test('the copy of a stopped unit has what is in its log, and changes none of its
   const bytes = (): Buffer[] => ['', '-wal', '-shm'].map((side) => readFileSync(join(unit, `notes.db${side}`)));
   const before = bytes();
   const scratch = new Scratch(join(top, 'scratch'), systemTimers);
-  const read = await withOriginals(scratch, { id: 'a', stores, isLive: false }, site.signal, async (root) =>
+  const read = await withOriginals(scratch, { id: 'a', stores, isLive: false }, context.signal, async (root) =>
     ok([rowIn(root), readdirSync(join(root, 'uploads'))]),
   );
   assert.deepEqual(read, ok(['old', ['old']]));
@@ -55,10 +55,10 @@ for (const death of [1, 2, 3, 4, 5, 6]) {
     const { unit, stores, request } = bench(t);
     const { mode } = statSync(stores[0].original);
     let renames = 0;
-    const died = await returnStores(request, site, () => assert.notEqual(++renames, death));
+    const died = await returnStores(request, context, () => assert.notEqual(++renames, death));
     assert.equal(died.ok, false);
     const kept = [join(unit, 'notes.db.before-a'), join(unit, 'uploads.before-a')] as const;
-    assert.deepEqual(await returnStores(request, site), ok(kept));
+    assert.deepEqual(await returnStores(request, context), ok(kept));
     assert.deepEqual(readdirSync(unit), ['notes.db', 'notes.db.before-a', 'uploads', 'uploads.before-a']);
     assert.equal(statSync(stores[0].original).mode, mode);
     assert.deepEqual([rowIn(unit), readdirSync(join(unit, 'uploads'))], ['new', ['new']]);

@@ -6,7 +6,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { pin, removeTree } from '@idunn/kernel/ownership';
 import { messageOf } from '../../system/errors.ts';
 import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { giveEntries } from '../../system/user/tree.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
@@ -47,12 +47,12 @@ export async function whyNoWayBack({ original }: ForeignStore): Promise<Refusal 
  */
 export async function returnStores(
   request: ReturnRequest,
-  site: CopySite,
+  context: CopyContext,
   after: () => void = () => {},
 ): Promise<Outcome<readonly string[]>> {
   const { id, stores } = request;
   try {
-    for (const store of stores) await stage(request, store, site);
+    for (const store of stores) await stage(request, store, context);
     for (const store of stores) await exchange(store, id, after);
     return ok(stores.map((store) => keptOf(store, id)));
   } catch (error) {
@@ -65,7 +65,7 @@ export async function returnStores(
 const draftOf = ({ original }: ForeignStore): string => `${original}.idunn-incoming`;
 const keptOf = ({ original }: ForeignStore, id: string): string => `${original}.before-${id}`;
 
-async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, site: CopySite): Promise<void> {
+async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, context: CopyContext): Promise<void> {
   const draft = draftOf(store);
   const kept = join(keptOf(store, id), basename(store.original));
   const { uid, gid, mode } = await lstat(isThere(kept) ? kept : store.original);
@@ -74,7 +74,7 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, s
   const to = join(draft, 'copy');
   const { original: _, ...declared } = store;
   const orders = { from: root, to, stores: [declared], limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
-  const copied = await runCopier({ ...orders, as: 'root', owners: [...owners, uid] }, site);
+  const copied = await runCopier({ ...orders, as: 'root', owners: [...owners, uid] }, context);
   if (copied.kind === 'no-space' || copied.kind === 'too-large') {
     throw new Error(`it has ${copied.bytes} bytes, more than is free in ${dirname(draft)}`);
   }

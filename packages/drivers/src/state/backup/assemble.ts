@@ -48,8 +48,8 @@ export async function assembleBackup(
     }
     const facts = await request.facts();
     if (!facts.ok) return facts;
-    const site = scratch.siteOf(id, signal);
-    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, site);
+    const context = scratch.siteOf(id, signal);
+    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);
     if (!packed.ok) return packed;
     await rename(draft, file);
     syncDirectory(dirname(file));

@@ -5,12 +5,12 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
-import { type RestoreMeans, Restorer, stateOf } from './restore.ts';
+import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
-export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf' | 'checkSecrets'> {
+export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets'> {
   /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
@@ -35,11 +35,11 @@ export interface BackupDriver extends RestorePort {
 }
 
 /** Makes the driver, which first removes what a dead daemon left unfinished. */
-export function createBackupDriver({ scratch: root, timers, log, ...means }: BackupDriverOptions): BackupDriver {
-  const { lease } = means;
+export function createBackupDriver({ scratch: root, timers, log, ...deps }: BackupDriverOptions): BackupDriver {
+  const { lease } = deps;
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
-  const restorer = new Restorer({ scratch, ...means });
+  const restorer = new Restorer({ scratch, ...deps });
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();

@@ -20,7 +20,7 @@ import type { Scratch } from './scratch.ts';
 import { isComplete, takeBackup } from './take.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
-export interface RestoreMeans {
+export interface RestoreDeps {
   readonly scratch: Scratch;
   readonly lease: Pick<SqliteLease, 'read' | 'exchange' | 'finishExchange'>;
   /** Where the copy of a target's old state goes. */
@@ -36,24 +36,24 @@ export function stateOf({ state, target }: Plan): StateContract {
 
 /** Restores states. A verified backup waits unpacked in scratch; after a death of the daemon it is verified again. */
 export class Restorer {
-  readonly #means: RestoreMeans;
+  readonly #deps: RestoreDeps;
   /** By restore, the manifest of what waits. */
   readonly #waiting = new Map<string, BackupFile['manifest']>();
 
-  constructor(means: RestoreMeans) {
-    this.#means = means;
+  constructor(deps: RestoreDeps) {
+    this.#deps = deps;
   }
 
   /** Does all that a restore can do while the service runs, so that little is left to fail once it has stopped. */
   async verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const { id, plan } = request;
-    const secrets = request.restarts === true ? await this.#means.checkSecrets?.(plan) : undefined;
+    const secrets = request.restarts === true ? await this.#deps.checkSecrets?.(plan) : undefined;
     if (secrets?.ok === false) return secrets;
     const unpacked = await this.unpack(request, signal);
     const manifest = this.#waiting.get(id);
     if (!unpacked.ok || manifest === undefined) return unpacked;
     const state = stateOf(plan);
-    const cramped = isThere(state.root) ? whyNoRoomBeside(state, this.#means.scratch.pathOf(id), manifest) : null;
+    const cramped = isThere(state.root) ? whyNoRoomBeside(state, this.#deps.scratch.pathOf(id), manifest) : null;
     // A trial: the rows are written again once their epoch is decided.
     const ready = cramped === null ? await this.#writeRows(request, manifest, signal) : refused(cramped);
     if (!ready.ok) await this.discard(id);
@@ -65,7 +65,7 @@ export class Restorer {
     // A missing root is made once the backup has passed.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
-    const verified = await verifyBackup(this.#means.scratch, { id, file, state }, signal);
+    const verified = await verifyBackup(this.#deps.scratch, { id, file, state }, signal);
     if (!verified.ok) return verified;
     const { digest, takenAt, stateSchema, epoch, unverified, warnings } = verified.value.manifest;
     this.#waiting.set(id, verified.value.manifest);
@@ -82,7 +82,7 @@ export class Restorer {
 
   /** Removes what waits for a restore that has ended. */
   async discard(id: string): Promise<void> {
-    if (this.#waiting.delete(id)) await this.#means.scratch.end(id);
+    if (this.#waiting.delete(id)) await this.#deps.scratch.end(id);
   }
 
   async replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>> {
@@ -91,12 +91,12 @@ export class Restorer {
     // An unmounted disk may hold half of this exchange (I10).
     if (!isThere(state.root)) return refused(refusal('restore-unfinished', `The state root ${state.root} is missing.`));
     const about = aboutOld(request);
-    const file = join(await this.#means.directoryOf(plan.target), fileNameOf(about));
+    const file = join(await this.#deps.directoryOf(plan.target), fileNameOf(about));
     // The workload's user could put a link in the way of root. Its next start gives the state back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
     const keepsOld = async (): Promise<boolean> => !(await backupAt(file).then(isComplete, () => false));
     await removeTree(join(state.root, INCOMING));
-    const finished = await this.#means.lease.finishExchange(state, { id, keepsOld: await keepsOld() });
+    const finished = await this.#deps.lease.finishExchange(state, { id, keepsOld: await keepsOld() });
     if (!finished.ok) return finished;
     const replaced = finished.value ? finished : await this.#begin(request, file, keepsOld, signal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
@@ -118,9 +118,9 @@ export class Restorer {
       const staged = await this.#stage(request, signal);
       if (!staged.ok) return staged;
       // First, so that the backup of the old state cannot take the room that was checked.
-      await carry(unpackedIn(this.#means.scratch, id), join(state.root, INCOMING), id);
+      await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
       // If the old state cannot be backed up, as when it is damaged, its files are kept as they are.
-      await takeBackup(this.#means, { id: `${id}-old`, state, launch, file, about: aboutOld(request) }, signal);
+      await takeBackup(this.#deps, { id: `${id}-old`, state, launch, file, about: aboutOld(request) }, signal);
       signal.throwIfAborted();
       const immovable = whyImmovable(state);
       if (immovable !== null) return refused(immovable);
@@ -131,7 +131,7 @@ export class Restorer {
         stateId: state.stateId,
         highestEpoch: epoch,
       } as const;
-      return await this.#means.lease.exchange(state, { id, claim, over, keepsOld: await keepsOld() });
+      return await this.#deps.lease.exchange(state, { id, claim, over, keepsOld: await keepsOld() });
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
       const reason = `The backup could not be put into ${state.root}: ${messageOf(error)}.`;
@@ -155,7 +155,7 @@ export class Restorer {
     { epoch, stateSchema }: NewRow,
     signal: AbortSignal,
   ): Promise<Outcome<unknown>> {
-    const { scratch } = this.#means;
+    const { scratch } = this.#deps;
     const row = { epoch, stateSchema };
     const orders = { kind: 'rows', copy: unpackedIn(scratch, id), state: stateOf(plan), row } as const;
     return runArchiver(orders, scratch.siteOf(id, signal));

@@ -1,6 +1,6 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { type CopySite, type Failed, runProgram } from '../../system/run-program.ts';
+import { type CopyContext, type Failed, runProgram } from '../../system/run-program.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { NewRow } from './new-rows.ts';
 
@@ -25,9 +25,9 @@ const FAILURES = {
 
 export async function runArchiver<Orders extends ArchiverOrders>(
   orders: Orders,
-  site: CopySite,
+  context: CopyContext,
 ): Promise<Outcome<ArchiverResult<Orders>>> {
-  const answer = await runProgram<ArchiverAnswer<ArchiverResult<Orders>>>(ARCHIVER, orders, site);
+  const answer = await runProgram<ArchiverAnswer<ArchiverResult<Orders>>>(ARCHIVER, orders, context);
   if (answer.kind === 'done') return answer.outcome;
   const [code, what] = FAILURES[orders.kind];
   return refused(refusal(code, `${what}: ${answer.because}.`));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { letPass } from '../../system/user/give.ts';
 
 /** Copying, packing and unpacking may each take so long. */
@@ -25,7 +25,7 @@ export class Scratch {
     return join(this.#root, id);
   }
 
-  siteOf(id: string, signal: AbortSignal): CopySite {
+  siteOf(id: string, signal: AbortSignal): CopyContext {
     return { activation: id, timers: this.#timers, signal, limitMs: LIMIT_MS };
   }
 

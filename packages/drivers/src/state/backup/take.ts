@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { isErrno, messageOf } from '../../system/errors.ts';
 import { namesIn } from '../../system/files.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { OWN_FILES } from '../../system/user/lease-carriers.ts';
 import { CopyFindings, OMISSIONS } from '../copy/findings.ts';
 import { makeCopy } from '../copy/make-copy.ts';
@@ -39,14 +39,14 @@ export interface TakeRequest {
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
-export interface BackupMeans {
+export interface BackupDeps {
   readonly scratch: Scratch;
   readonly lease: Pick<LeasePort, 'read'>;
 }
 
 /** Copies a state while its program may write, and packs it. The file gets its name once it was read back whole. */
 export async function takeBackup(
-  { scratch, lease }: BackupMeans,
+  { scratch, lease }: BackupDeps,
   request: TakeRequest,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
@@ -60,10 +60,10 @@ export async function takeBackup(
     if (request.mayBeEmpty !== true && !state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
-    const site = scratch.siteOf(id, signal);
-    const facts = await copyWithFacts(lease, request, copy, site);
+    const context = scratch.siteOf(id, signal);
+    const facts = await copyWithFacts(lease, request, copy, context);
     if (!facts.ok) return facts;
-    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, site);
+    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);
     if (!packed.ok) return packed;
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
@@ -94,14 +94,14 @@ async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<
 }
 
 async function copyWithFacts(
-  lease: BackupMeans['lease'],
+  lease: BackupDeps['lease'],
   request: TakeRequest,
   copy: string,
-  site: CopySite,
+  context: CopyContext,
 ): Promise<Outcome<BackupFacts>> {
   const { state, launch, about } = request;
   const before = await positionOf(lease, state);
-  const copied = await makeCopy({ state, launch, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, copy, site);
+  const copied = await makeCopy({ state, launch, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, copy, context);
   if (copied.kind === 'no-space' || copied.kind === 'too-large') {
     const reason = `The state has ${copied.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
     return refused(refusal('backup-no-space', reason));
@@ -139,7 +139,7 @@ async function undeclaredIn({ root, stores }: StateContract): Promise<readonly s
 
 /** The lease row knows which schema was written last. A state without a row has the schema of its build. */
 async function positionOf(
-  lease: BackupMeans['lease'],
+  lease: BackupDeps['lease'],
   state: StateContract,
 ): Promise<Pick<BackupFacts, 'epoch' | 'stateSchema'>> {
   const rows = await lease.read(state);

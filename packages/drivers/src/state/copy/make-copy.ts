@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { chooseUser } from '../../system/user/choose.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
@@ -21,12 +21,12 @@ export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept'> {
 export async function makeCopy(
   { state, launch, ...how }: CopyRequest,
   to: string,
-  site: CopySite,
+  context: CopyContext,
 ): Promise<CopyAnswer> {
   const orders = { from: state.root, to, stores: state.stores, carriesLease: state.lease !== 'file', ...how };
   const above = dirname(to);
   await makeDirectory(above);
-  if (!hasOwnUser(launch)) return runCopier(orders, site);
+  if (!hasOwnUser(launch)) return runCopier(orders, context);
   const { uid, gid } = await stat(state.root).catch(() => ({ uid: 0, gid: 0 }));
   // The plan has no numbers of a dynamic user.
   const runs = chooseUser(launch, state, []) ?? { gid, stateGid: null };
@@ -34,11 +34,11 @@ export async function makeCopy(
     const as = { ...runs, uid };
     await letPass(dirname(above));
     await giveTo(above, as);
-    const answer = await runCopier({ ...orders, as }, site);
+    const answer = await runCopier({ ...orders, as }, context);
     await takeBack(above);
     if (answer.kind !== 'denied') return answer;
     await removeTree(to);
   }
   const owners = launch.identity?.users.map((user) => user.uid) ?? [];
-  return runCopier({ ...orders, as: 'root', owners }, site);
+  return runCopier({ ...orders, as: 'root', owners }, context);
 }

@@ -5,7 +5,7 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { MigrationPrograms } from './programs.ts';
 
 /** What rehearsing a change and making it both need. */
-export interface MigrationMeans extends Pick<WorkloadPort, 'rehearse'> {
+export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly programs: MigrationPrograms;
   readonly backup: BackupDriver;
   readonly lease: SqliteLease;

@@ -45,7 +45,7 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
   new DatabaseSync(join(state.root, 'app.db')).exec('CREATE TABLE starts (n); INSERT INTO starts VALUES (1)');
   writeFileSync(bench.file('up.mjs'), text);
   const launch = await bench.program('service', { secrets: [{ name: 'token', file: join(bench.root, 'token') }] });
-  const { digest } = await bench.driver.site.digests.of(process.execPath);
+  const { digest } = await bench.driver.context.digests.of(process.execPath);
   const program = { ...launch.program, digest, entry: { artifact: 'app', path: 'up.mjs' } };
   const run = { program, args: [{ slot: 'state-path:db' }] };
   const transition = { kind: 'migrate', migrations: [{ from: ['v1'], to: 'v2', run, reversible: true, timeoutMs }] };
@@ -70,7 +70,7 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
   });
   const daemon = (): MigrationPort =>
     createMigrationDriver({
-      ...bench.driver.site,
+      ...bench.driver.context,
       backup,
       lease,
       sandbox,

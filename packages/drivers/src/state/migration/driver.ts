@@ -9,14 +9,14 @@ import { closeState, openState } from '../../system/user/door.ts';
 import { type BackupFile, backupAt } from '../backup/directory.ts';
 import { stateOf } from '../backup/restore.ts';
 import { backUpFor } from './backup.ts';
-import type { MigrationMeans } from './deps.ts';
-import { GrantBook } from './grant-store.ts';
-import { MigrationPrograms, type ProgramMeans, type ProgramsEnd } from './programs.ts';
+import type { MigrationDeps } from './deps.ts';
+import { GrantStore } from './grant-store.ts';
+import { MigrationPrograms, type ProgramDeps, type ProgramsEnd } from './programs.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { programStepsOf } from './words.ts';
 
-export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock' | 'logs'> {
+export interface MigrationDriverOptions extends ProgramDeps, Omit<MigrationDeps, 'programs' | 'clock' | 'logs'> {
   /** The commit that served last. */
   readonly revisionOf: (target: string) => Promise<string | null>;
   readonly onBackup: (backup: BackupFile) => void;
@@ -26,8 +26,8 @@ export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMean
 export const createMigrationDriver = (options: MigrationDriverOptions): MigrationPort => new Migrations(options);
 
 class Migrations implements MigrationPort {
-  readonly #means: MigrationDriverOptions & MigrationMeans;
-  readonly #book: GrantBook;
+  readonly #deps: MigrationDriverOptions & MigrationDeps;
+  readonly #book: GrantStore;
   readonly #swept: Promise<unknown>;
   readonly #turns = new Turns();
   /** By grant, what ends the call that is under way. */
@@ -35,16 +35,16 @@ class Migrations implements MigrationPort {
 
   constructor(options: MigrationDriverOptions) {
     const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
-    this.#means = { ...options, programs, clock: options.options.clock, logs: options.options.roots.logs };
-    this.#book = new GrantBook(options.directory);
+    this.#deps = { ...options, programs, clock: options.options.clock, logs: options.options.roots.logs };
+    this.#book = new GrantStore(options.directory);
     this.#swept = programs.sweep().catch(() => {});
   }
 
   rehearse: MigrationPort['rehearse'] = (change, signal) =>
-    this.#swept.then(() => rehearseChange(this.#means, change, signal));
+    this.#swept.then(() => rehearseChange(this.#deps, change, signal));
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
-    const { backup, clock, directoryOf, revisionOf, onBackup } = this.#means;
+    const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;
     const { target, source } = grant.plan;
     return this.#inTurn(grant, outer, async (signal) => {
       const use = this.#book.read(grant);
@@ -71,7 +71,7 @@ class Migrations implements MigrationPort {
         () => [],
       );
       // No backup copies a state that is half migrated.
-      return this.#means.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
+      return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
     });
   }
 
@@ -91,11 +91,11 @@ class Migrations implements MigrationPort {
     before: readonly string[],
     signal: AbortSignal,
   ): Promise<Outcome<MigrationEnd>> {
-    const { programs, lease, backup, clock } = this.#means;
+    const { programs, lease, backup, clock } = this.#deps;
     const { id, plan, epoch } = grant;
     const state = stateOf(plan);
     const runs = chooseUser(plan.launch, state, []);
-    const site = backup.scratch.siteOf(id, signal);
+    const context = backup.scratch.siteOf(id, signal);
     const beganMs = clock.monotonicMs();
     const run = { id, change: grant, log: this.#logOf(grant) };
     const steps = await programs.prepare(run);
@@ -111,7 +111,7 @@ class Migrations implements MigrationPort {
       return { ...end, ...(warnings.length > 0 && { warnings }) };
     };
     const migrate = async (): Promise<ProgramsEnd> => {
-      if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
+      if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
       if (steps.value.length === 0) return warned(await programs.run(run, [], signal));
       // A migration may need its database for itself, as to change the page size.
       await lease.release(state);
@@ -119,7 +119,7 @@ class Migrations implements MigrationPort {
       if (opened?.ok === false) return failed(opened.refusal.reason);
       const account = await programs.run(run, steps.value, signal);
       if (account.outcome !== 'succeeded') return account;
-      const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, site);
+      const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, context);
       if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
       return warned(account, found.warnings);
     };
@@ -131,7 +131,7 @@ class Migrations implements MigrationPort {
   async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
     const { end } = this.#book.read(grant);
     if (end !== null) return ok(end);
-    const output = await this.#means.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
+    const output = await this.#deps.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
     // Without a program nothing was begun that could be half done.
     const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
     const detail = isIdle ? 'the service migrates by itself' : `the daemon ended while the migration ran${output}`;
@@ -140,7 +140,7 @@ class Migrations implements MigrationPort {
 
   /** Records the end, once no process is left and no exchange is half done. A fresh root ends as its exchange did. */
   async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
-    const { programs, lease } = this.#means;
+    const { programs, lease } = this.#deps;
     const left = await programs.end(grant.id);
     if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
@@ -160,11 +160,11 @@ class Migrations implements MigrationPort {
   async #whyVoid(grant: MigrationGrant): Promise<string | null> {
     const { status } = this.#book.read(grant);
     if (status !== 'open') return status === 'void' ? 'it was revoked' : 'it is spent';
-    return whyNotFenced(this.#means.lease, stateOf(grant.plan), grant.epoch);
+    return whyNotFenced(this.#deps.lease, stateOf(grant.plan), grant.epoch);
   }
 
   #logOf({ id, plan }: MigrationGrant): string {
-    return logPathIn(this.#means.options.roots.logs, plan.target, id, 'migration');
+    return logPathIn(this.#deps.options.roots.logs, plan.target, id, 'migration');
   }
 
   #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {

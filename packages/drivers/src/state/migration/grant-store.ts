@@ -34,7 +34,7 @@ const FILE_LIMIT_BYTES = 1_048_576;
  * One file for each target, about its newest grant; an older grant is void by its epoch. Only the daemon that holds the
  * fleet's lock writes here, and it takes the calls for one target in turns.
  */
-export class GrantBook {
+export class GrantStore {
   readonly #directory: string;
 
   constructor(directory: string) {

@@ -15,7 +15,7 @@ import { closeOutput, openOutput } from '../../runtime/process/output.ts';
 import { processFiles } from '../../runtime/process/process-files.ts';
 import { keptToCopy } from '../../runtime/process/rehearsal/exposure.ts';
 import type { FindSandbox } from '../../runtime/process/rehearsal/sandbox.ts';
-import { clearGroups, groupOf, type ProcessSite, prepareGroups } from '../../runtime/process/start.ts';
+import { clearGroups, groupOf, type ProcessContext, prepareGroups } from '../../runtime/process/start.ts';
 import { stopGroup } from '../../runtime/process/stop.ts';
 import { unavailable } from '../../runtime/process/writable/namespace.ts';
 import { removeScratch } from '../../runtime/process/writable/scratch.ts';
@@ -37,7 +37,7 @@ const LAST_LINES = 20;
 /** So that the account fits the record of a refusal. */
 const LINE_CHARACTERS = 2_000;
 
-export interface ProgramMeans extends ProcessSite, Pick<ReleasePort, 'installed'> {
+export interface ProgramDeps extends ProcessContext, Pick<ReleasePort, 'installed'> {
   /** Private, on a disk: one directory for each run whose processes may live. */
   readonly directory: string;
   readonly sandbox: FindSandbox;
@@ -57,17 +57,17 @@ export type ProgramsEnd = Omit<MigrationEnd, 'tookMs'>;
 
 /** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
 export class MigrationPrograms {
-  readonly #means: ProgramMeans;
+  readonly #deps: ProgramDeps;
 
-  constructor(means: ProgramMeans) {
-    this.#means = means;
+  constructor(deps: ProgramDeps) {
+    this.#deps = deps;
   }
 
   /** Starts nothing. Whatever it answers, `end` clears away what it has made. */
   async prepare({ id, change, log, copy }: ProgramRun): Promise<Outcome<readonly Ready[]>> {
     const steps = programStepsOf(change);
     if (steps.length === 0) return ok([]);
-    const { options, machine, digests, directory } = this.#means;
+    const { options, machine, digests, directory } = this.#deps;
     const { target, launch } = change.plan;
     const state = stateOf(change.plan);
     const runs = chooseUser(launch, state, []);
@@ -75,9 +75,9 @@ export class MigrationPrograms {
     if (group === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
     const secrets = await gatherSecrets(launch.secrets, options);
     if (!secrets.ok) return secrets;
-    const release = await this.#means.installed(change.release);
+    const release = await this.#deps.installed(change.release);
     if (!release.ok) return release;
-    const sandbox = await this.#means.sandbox();
+    const sandbox = await this.#deps.sandbox();
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     // Only the sandbox keeps it from a database server.
     if (!sandbox.ok && change.plan.transition?.releaseCommand === true) return sandbox;
@@ -101,11 +101,11 @@ export class MigrationPrograms {
       const kept = isExposed ? keptToCopy({ target, state, ...step }, secrets.value, sandbox.refusal.reason) : ok(null);
       if (!kept.ok) return kept;
       const shown = { state: isExposed ? { ...state, root: copy } : state, activationDirectory: files.directory };
-      const site = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
-      const filled = launchWords(site);
+      const context = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
+      const filled = launchWords(context);
       if (!filled.ok) return filled;
-      const sealed = await checkSealed(site, filled.value, release.value, digests);
-      const passable = sealed.ok ? await openWay(site, runs) : sealed;
+      const sealed = await checkSealed(context, filled.value, release.value, digests);
+      const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
       const running = await executed({ ...filled.value, environment });
@@ -119,7 +119,7 @@ export class MigrationPrograms {
         cwd: words.cwd,
         state: { source: copy ?? state.root, root: state.root },
         interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
-        hidden: this.#means.hidden(),
+        hidden: this.#deps.hidden(),
         // Bubblewrap fails if one has gone by its start. Only a rehearsal can fail at no cost.
         sockets: copy === undefined ? [] : await listeningPaths(),
       };
@@ -139,7 +139,7 @@ export class MigrationPrograms {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
-      const left = await this.#kill(groupOf(this.#means.machine, run.id));
+      const left = await this.#kill(groupOf(this.#deps.machine, run.id));
       await this.#closeOutput(run.id);
       if (fault === null && left === null) continue;
       const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
@@ -167,7 +167,7 @@ export class MigrationPrograms {
 
   /** Sees every process of a run gone, then removes what it was given. Answers why not. */
   async end(id: string): Promise<string | null> {
-    const { options, machine, directory } = this.#means;
+    const { options, machine, directory } = this.#deps;
     const noted = readOwnIfThere(join(directory, id, 'run.json'));
     if (noted !== null) {
       const { group, log } = JSON.parse(noted) as { readonly group: string; readonly log: string };
@@ -186,12 +186,12 @@ export class MigrationPrograms {
 
   /** Ends what a dead daemon has left. What outlives this is met again by its grant. */
   async sweep(): Promise<void> {
-    for (const id of await namesIn(this.#means.directory)) await this.end(id);
+    for (const id of await namesIn(this.#deps.directory)) await this.end(id);
   }
 
   /** Answers how it failed. */
   async #step({ id, log }: ProgramRun, step: Ready, signal: AbortSignal): Promise<string | null> {
-    const { options, machine } = this.#means;
+    const { options, machine } = this.#deps;
     const { launch, words, timeoutMs } = step;
     const limited = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
     if (!limited.ok) return `did not start: ${limited.refusal.reason}`;
@@ -222,21 +222,21 @@ export class MigrationPrograms {
   }
 
   async #kill(group: string | null): Promise<string | null> {
-    const { options, machine } = this.#means;
+    const { options, machine } = this.#deps;
     const unified = machine.hierarchies.find(({ name }) => name === 'unified');
     if (unified === undefined || group === null) return 'the control group hierarchy is not mounted any more';
-    const site = { from: machine.from, timers: options.timers, killMs: KILL_MS };
-    const stopped = await stopGroup(join(unified.mount, group), 0, site);
+    const context = { from: machine.from, timers: options.timers, killMs: KILL_MS };
+    const stopped = await stopGroup(join(unified.mount, group), 0, context);
     return stopped.kind === 'unknown' ? stopped.because : null;
   }
 
   #closeOutput(id: string): Promise<void> {
-    const { roots, timers } = this.#means.options;
+    const { roots, timers } = this.#deps.options;
     return closeOutput(processFiles(roots.runtime, id), timers);
   }
 
   #redactors(): Redactors {
-    const { roots, secretStore } = this.#means.options;
+    const { roots, secretStore } = this.#deps.options;
     return new Redactors(roots.runtime, secretStore?.given);
   }
 }

@@ -13,7 +13,7 @@ import { stateOf } from '../backup/restore.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import { unpackedIn } from '../backup/verify.ts';
 import { backUpFor } from './backup.ts';
-import type { MigrationMeans } from './deps.ts';
+import type { MigrationDeps } from './deps.ts';
 import { checkStores } from './stores.ts';
 
 /** Of the copy's lease rows. */
@@ -28,15 +28,15 @@ const MEND_COMMAND =
  * gap is the time of the parts that will lie between fence and grant.
  */
 export async function rehearseChange(
-  means: MigrationMeans,
+  deps: MigrationDeps,
   change: StateChange,
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
-  const { backup, clock } = means;
+  const { backup, clock } = deps;
   const { plan, release, from } = change;
   const { target, launch, health, rehearsal } = plan;
   const state = stateOf(plan);
-  const directory = await means.directoryOf(target);
+  const directory = await deps.directoryOf(target);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
   let expectedGapMs = 0;
@@ -58,11 +58,11 @@ export async function rehearseChange(
     const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
     await makeDirectory(copy);
     const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
-    const migrated = await onCopy(means, run, timed, signal);
+    const migrated = await onCopy(deps, run, timed, signal);
     if (!migrated.ok) return migrated;
     if (rehearsal !== null) {
       const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
-      const started = await timed(() => means.rehearse(request, signal));
+      const started = await timed(() => deps.rehearse(request, signal));
       if (!started.ok) return started;
       if (started.value !== 'passed') return ok({ ...started.value, expectedGapMs: Math.ceil(expectedGapMs) });
     }
@@ -74,7 +74,7 @@ export async function rehearseChange(
 }
 
 async function onCopy(
-  { programs, backup: { scratch }, lease, logs }: MigrationMeans,
+  { programs, backup: { scratch }, lease, logs }: MigrationDeps,
   run: {
     readonly id: string;
     readonly change: StateChange;
@@ -88,7 +88,7 @@ async function onCopy(
   const { id, change, copy, wasSound } = run;
   const { plan, from: stateSchema } = change;
   const state = { ...stateOf(plan), root: copy };
-  const site = scratch.siteOf(id, signal);
+  const context = scratch.siteOf(id, signal);
   const failed = async (because: string): Promise<Outcome<never>> => {
     const { target, transition } = plan;
     const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};
@@ -96,7 +96,7 @@ async function onCopy(
     const text = signal.aborted ? '' : await programs.output(run);
     return refused(await withKeptLog(withDatabaseHint(why, text), { logs, target, part: 'rehearsal', text }));
   };
-  const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, site);
+  const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
   if (!rows.ok) return rows;
   const runs = chooseUser(plan.launch, state, []);
   if (runs !== null) await giveTo(copy, runs);
@@ -106,7 +106,7 @@ async function onCopy(
     if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
     const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
     if (outcome !== 'succeeded') return await failed(detail);
-    const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, site));
+    const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context));
     return 'broken' in found
       ? await failed(`the migration left the stores unusable: ${found.broken}.`)
       : ok('migrated');

@@ -7,7 +7,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasOwnUser, type StateContract } from '@idunn/release';
 import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopySite } from '../../system/run-program.ts';
+import type { CopyContext } from '../../system/run-program.ts';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 import { whyImmovable } from '../backup/movable.ts';
@@ -16,7 +16,7 @@ import { runArchiver } from '../backup/run-archiver.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
-import type { MigrationMeans } from './deps.ts';
+import type { MigrationDeps } from './deps.ts';
 
 /** Why the lease does not name nobody under this epoch; `null` if it does. */
 export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
@@ -40,11 +40,11 @@ export async function checkStores(
   lease: SqliteLease,
   state: StateContract,
   { epoch, runs, wasSound }: MigratedStores,
-  site: CopySite,
+  context: CopyContext,
 ): Promise<{ readonly broken: string } | { readonly warnings: readonly string[] }> {
   const known = { stores: state.stores, carriesLease: state.lease !== 'file', wasSound };
   const orders = { from: state.root, to: '', limitBytes: 0, checksOnly: true, ...known, ...(runs && { as: runs }) };
-  const checked = await runCopier(orders, site);
+  const checked = await runCopier(orders, context);
   const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, epoch);
   return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
 }
@@ -66,7 +66,7 @@ async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: numb
 
 /** Exchanges the stores for empty ones, by the renames of a restore. Answers why not. */
 export async function setAside(
-  { lease, backup: { scratch } }: MigrationMeans,
+  { lease, backup: { scratch } }: MigrationDeps,
   grant: MigrationGrant,
   signal: AbortSignal,
 ): Promise<string | null> {

@@ -2,7 +2,7 @@ import type { StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { companionLaunch, type LaunchContract, type SealedRelease, sealedProgram } from '@idunn/release';
-import type { LaunchSite, LaunchWords } from '../../runtime/activations/launch-words.ts';
+import type { LaunchInput, LaunchWords } from '../../runtime/activations/launch-words.ts';
 import type { FileDigests } from '../../runtime/process/file-digests.ts';
 import { messageOf } from '../../system/errors.ts';
 
@@ -40,7 +40,7 @@ export function activationOf({ plan: { target, launch }, release }: StateChange,
 
 /** I2: the file that is executed, and the one that an interpreter runs, are the sealed ones. */
 export async function checkSealed(
-  { launch }: LaunchSite,
+  { launch }: LaunchInput,
   { argv: [executable], entry }: LaunchWords,
   { target, artifacts }: SealedRelease,
   digests: FileDigests,

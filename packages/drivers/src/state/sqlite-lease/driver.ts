@@ -27,11 +27,11 @@ export interface SqliteLease extends Required<LeasePort> {
 }
 
 /** The program of the thread, and the timers that limit a reading. Tests bring their own. */
-interface Means {
+interface Deps {
   readonly worker: URL;
   readonly timers: Timers;
 }
-const MEANS: Means = {
+const MEANS: Deps = {
   worker: new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url),
   timers: systemTimers,
 };
@@ -41,15 +41,15 @@ const MEANS: Means = {
  * neither the main loop nor a state on another disk. A reading that such a disk owes is unknown after a limit, and so
  * is every further one at once, until the disk has answered it.
  */
-export const createSqliteLease = (means: Partial<Means> = {}): SqliteLease => new ThreadedLease({ ...MEANS, ...means });
+export const createSqliteLease = (deps: Partial<Deps> = {}): SqliteLease => new ThreadedLease({ ...MEANS, ...deps });
 
 class ThreadedLease implements SqliteLease {
-  readonly #means: Means;
+  readonly #deps: Deps;
   readonly #links = new Map<number, WorkerLink>();
   readonly #devices = new Map<string, number>();
 
-  constructor(means: Means) {
-    this.#means = means;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   prepare(state: StateContract): Promise<Outcome<LeaseRows>> {
@@ -115,7 +115,7 @@ class ThreadedLease implements SqliteLease {
     if (link.overdue) return silent;
     const answer = link.call(method, state) as Promise<Evidence<T>>;
     return new Promise((resolve, reject) => {
-      const cancel = this.#means.timers.after(READ_LIMIT_MS, () => {
+      const cancel = this.#deps.timers.after(READ_LIMIT_MS, () => {
         link.overdue = true;
         resolve(silent);
       });
@@ -149,7 +149,7 @@ class ThreadedLease implements SqliteLease {
     const slot = this.#links.has(device) || this.#links.size < WORKER_LIMIT ? device : this.#shared(device);
     const known = this.#links.get(slot);
     if (known !== undefined && !known.ended) return known;
-    const link = new WorkerLink(this.#means.worker);
+    const link = new WorkerLink(this.#deps.worker);
     this.#links.set(slot, link);
     return link;
   }

@@ -13,7 +13,7 @@ export interface LimitPlan {
 }
 
 /** Where a limit can be held on this machine. */
-export interface LimitMeans {
+export interface LimitDeps {
   readonly hierarchies: readonly Hierarchy[];
   /** The activation's group in the unified hierarchy; `null` where there is none. */
   readonly group: { readonly hierarchy: Hierarchy; readonly path: string } | null;
@@ -40,22 +40,22 @@ const CONTROLLED = [
 const LEGACY = CONTROLLED.map((controlled) => controlled.controller as string);
 
 /** Sets the limits up before the start. A limit that cannot be held is refused by name, never ignored. */
-export function holdLimits(limits: TreeLimits, means: LimitMeans): Outcome<LimitPlan> {
+export function holdLimits(limits: TreeLimits, deps: LimitDeps): Outcome<LimitPlan> {
   const groups: { hierarchy: Hierarchy; path: string }[] = [];
   for (const { limit, controller, unified, legacy, unit } of CONTROLLED) {
     const asked = limits[limit] ?? null;
     if (asked === null) continue;
     const value = asked * unit;
-    if (means.group !== null && delegateController(means.group.hierarchy, means.group.path, controller)) {
-      setGroup(means.group.hierarchy, means.group.path, unified, value);
+    if (deps.group !== null && delegateController(deps.group.hierarchy, deps.group.path, controller)) {
+      setGroup(deps.group.hierarchy, deps.group.path, unified, value);
       continue;
     }
-    const hierarchy = means.hierarchies.find((candidate) => candidate.name === controller);
-    const path = hierarchy && makeLegacyGroup(hierarchy, means.name, legacy, value);
+    const hierarchy = deps.hierarchies.find((candidate) => candidate.name === controller);
+    const path = hierarchy && makeLegacyGroup(hierarchy, deps.name, legacy, value);
     if (hierarchy === undefined || path === undefined) return notEnforceable(limit);
     groups.push({ hierarchy, path });
   }
-  const wrapper = openFilesWords(limits, means.prlimit);
+  const wrapper = openFilesWords(limits, deps.prlimit);
   return wrapper.ok ? ok({ groups, wrapper: wrapper.value }) : wrapper;
 }
 
@@ -82,9 +82,9 @@ export const legacyGroups = (hierarchies: readonly Hierarchy[], name: string): L
     .map((hierarchy) => ({ hierarchy, path: `/${name}` }));
 
 /** Removes what `holdLimits` made outside the unified hierarchy. */
-export function dropLimits(means: Pick<LimitMeans, 'hierarchies' | 'name'>): void {
-  for (const hierarchy of means.hierarchies) {
-    if (LEGACY.includes(hierarchy.name)) removeGroup(join(hierarchy.mount, means.name));
+export function dropLimits(deps: Pick<LimitDeps, 'hierarchies' | 'name'>): void {
+  for (const hierarchy of deps.hierarchies) {
+    if (LEGACY.includes(hierarchy.name)) removeGroup(join(hierarchy.mount, deps.name));
   }
 }
 

@@ -1,15 +1,22 @@
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { packagedOf } from '@idunn/release';
-import type { LaunchSite } from '../../runtime/activations/launch-words.ts';
+import { type LaunchContract, packagedOf, type StateContract } from '@idunn/release';
 import { makeDirectory } from '../files.ts';
 import { letPass } from './give.ts';
 import { isClosed } from './modes.ts';
 import type { RunsAs } from './words.ts';
 
+/** The paths of one launch. */
+interface LaunchPaths {
+  readonly launch: LaunchContract;
+  readonly state: StateContract | null;
+  readonly activationDirectory: string;
+  readonly artifactFile: (artifact: string, path: string) => string;
+}
+
 /** Lets a program's user pass to its activation directory, and refuses if it cannot reach all that it needs. */
-export async function openWay(site: LaunchSite, runs: RunsAs | null): Promise<Outcome<'passable'>> {
-  const { launch, state, activationDirectory } = site;
+export async function openWay(context: LaunchPaths, runs: RunsAs | null): Promise<Outcome<'passable'>> {
+  const { launch, state, activationDirectory } = context;
   if (runs === null) return ok('passable');
   const { program } = launch;
   const packaged = packagedOf(program);
@@ -17,7 +24,7 @@ export async function openWay(site: LaunchSite, runs: RunsAs | null): Promise<Ou
   await letPass(dirname(activationDirectory));
   const paths = [
     activationDirectory,
-    ...(packaged === null ? [] : [site.artifactFile(packaged.artifact, packaged.path)]),
+    ...(packaged === null ? [] : [context.artifactFile(packaged.artifact, packaged.path)]),
     ...(program.kind === 'interpreter' && program.origin === 'host' ? [program.path] : []),
     ...(state === null ? [] : [state.root]),
   ];

@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { readPair } from '@idunn/router';
 import type { Master } from './master.ts';
-import { type HaproxySite, linkOf } from './names.ts';
+import { type HaproxyContext, linkOf } from './names.ts';
 
 export interface LoadedCertificate {
   readonly state: CertificateState;
@@ -14,14 +14,14 @@ export interface LoadedCertificate {
 
 /** The certificates in a worker's memory, beside what their files hold now. */
 export async function certificatesOf(
-  site: HaproxySite,
+  context: HaproxyContext,
   master: Master,
   worker: number,
   contracts: readonly RouteContract[],
 ): Promise<Outcome<readonly LoadedCertificate[]>> {
   const loaded: LoadedCertificate[] = [];
   for (const files of contracts.flatMap(({ tls }) => tls?.certificates ?? [])) {
-    const said = await master.tell(worker, `show ssl cert ${linkOf(site, files).replaceAll(' ', '\\ ')}`);
+    const said = await master.tell(worker, `show ssl cert ${linkOf(context, files).replaceAll(' ', '\\ ')}`);
     if (!said.ok) return said;
     const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(said.value)?.[1] ?? '';
     const names = field('Subject Alternative Name')

@@ -6,7 +6,7 @@ import type { RouteRecord, Snapshot } from '@idunn/router';
 import { Turns } from '../../system/turns.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
-  type RouteBook,
+  type ProxyRoutes,
   readBook,
   recordOf,
   routeStateOf,
@@ -51,10 +51,10 @@ const isEmptyAndOff = async ({ contract, members }: Snapshot, asked: Outcome<unk
 
 export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySettings): HaproxyDriver {
   const { timers } = options;
-  const site = { ...settings, fleet: options.fleet };
+  const context = { ...settings, fleet: options.fleet };
   const file = join(options.directory, 'routes.json');
-  const master = new Master(site.socket, timers);
-  const switches = new Switches(site, master, options);
+  const master = new Master(context.socket, timers);
+  const switches = new Switches(context, master, options);
   const turns = new Turns();
   /** By route and incarnation: withdraws the cut at the end of its drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
@@ -63,14 +63,14 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
 
   /** One at a time, so that nobody meets a reload or half a switch of ours. */
-  const inTurn = <T>(act: (book: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+  const inTurn = <T>(act: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
       if (!kept.ok) kept = readBook(file);
       return kept.ok ? act(kept.value) : kept;
     });
   const records = (): readonly RouteRecord[] => (kept.ok ? kept.value.routes : []);
 
-  async function keep(book: RouteBook): Promise<Outcome<'written'>> {
+  async function keep(book: ProxyRoutes): Promise<Outcome<'written'>> {
     const written = await writeBook(file, book);
     kept = written.ok ? ok(book) : readBook(file);
     return written;
@@ -82,26 +82,26 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   /** Whether the worker runs what the book renders, but for the servers. */
-  async function isLoaded(worker: number, book: RouteBook): Promise<Outcome<boolean>> {
-    const shape = await master.variables(worker, `proc.${stemOf(site)}_shape`);
+  async function isLoaded(worker: number, book: ProxyRoutes): Promise<Outcome<boolean>> {
+    const shape = await master.variables(worker, `proc.${stemOf(context)}_shape`);
     const served = servedIn(book);
-    return shape.ok ? ok(shape.value[0] === (served.length === 0 ? undefined : render(site, served).shape)) : shape;
+    return shape.ok ? ok(shape.value[0] === (served.length === 0 ? undefined : render(context, served).shape)) : shape;
   }
 
-  async function reload(before: Processes, book: RouteBook): Promise<Outcome<'reloaded'>> {
-    await master.tell(before.current, `set var proc.${stemOf(site)}_closing date(${20 * CLOSING_MS},ms)`);
+  async function reload(before: Processes, book: ProxyRoutes): Promise<Outcome<'reloaded'>> {
+    await master.tell(before.current, `set var proc.${stemOf(context)}_closing date(${20 * CLOSING_MS},ms)`);
     await pause(timers, CLOSING_MS);
     const after = await master.reload(before);
     const loaded = after.ok ? await isLoaded(after.value.current, book) : after;
     if (!loaded.ok) return loaded;
-    options.log(`HAProxy was reloaded for ${fileOf(site, 'cfg')}`);
+    options.log(`HAProxy was reloaded for ${fileOf(context, 'cfg')}`);
     return loaded.value
       ? ok('reloaded')
-      : refused(refusal('haproxy-not-reloaded', `HAProxy does not read ${site.directory}.`));
+      : refused(refusal('haproxy-not-reloaded', `HAProxy does not read ${context.directory}.`));
   }
 
   /** A change that needs a reload lets the switches of other routes finish first. */
-  async function whenCalm<T>(change: (book: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  async function whenCalm<T>(change: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     for (let waitedMs = 0; ; waitedMs += CALM.everyMs) {
       const changed = await inTurn(change);
       if (changed.ok || changed.refusal.code !== 'haproxy-busy' || waitedMs >= CALM.withinMs) return changed;
@@ -110,19 +110,19 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   /** HAProxy's processes, and whether the book needs a reload. An edited file may have been loaded, so it does. */
-  async function survey(book: RouteBook, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
+  async function survey(book: ProxyRoutes, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
     const processes = await master.processes();
     if (!processes.ok) return processes;
     const loaded = await isLoaded(processes.value.current, book);
     if (!loaded.ok) return loaded;
-    const isDue = !loaded.value || fileStanding(site) !== (servedIn(book).length === 0 ? 'missing' : 'own');
+    const isDue = !loaded.value || fileStanding(context) !== (servedIn(book).length === 0 ? 'missing' : 'own');
     const held = isDue ? switches.heldBeside(route) : undefined;
     if (held !== undefined) return refused(refusal('haproxy-busy', `Route ${held} is in the middle of a switch.`));
     return ok({ ...processes.value, isDue });
   }
 
   /** Record, file, running worker, reload: wherever the daemon dies, a restart of HAProxy loses nothing (I6). */
-  async function publish(before: RouteBook, staged: Staged): Promise<Outcome<'published'>> {
+  async function publish(before: ProxyRoutes, staged: Staged): Promise<Outcome<'published'>> {
     const change = withPublished(before, staged);
     if (!change.ok) return change;
     const { book, snapshot } = change.value;
@@ -145,19 +145,19 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return reloaded;
   }
 
-  async function write(book: RouteBook): Promise<Outcome<'written'>> {
+  async function write(book: ProxyRoutes): Promise<Outcome<'written'>> {
     const written = await keep(book);
-    return written.ok ? writeFiles(site, book) : written;
+    return written.ok ? writeFiles(context, book) : written;
   }
 
   /** The record goes last, because it is how the next daemon knows that the route is HAProxy's. */
-  async function remove(before: RouteBook, route: string): Promise<Outcome<'removed'>> {
+  async function remove(before: ProxyRoutes, route: string): Promise<Outcome<'removed'>> {
     const record = recordOf(before, route);
     if (record === undefined) return ok('removed');
     const book = withoutRoute(before, route);
     const running = await survey(book, route);
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
-    const written = await writeFiles(site, book);
+    const written = await writeFiles(context, book);
     if (!written.ok) return written;
     const reloaded = running.ok && running.value.isDue ? await reload(running.value, book) : written;
     const forgotten = reloaded.ok ? await keep(book) : reloaded;
@@ -174,18 +174,18 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   const read: RoutePort['read'] = (route) =>
     turns.take('', () =>
       withServed(route, async (served) => {
-        const state = await readRoute(site, master, served);
+        const state = await readRoute(context, master, served);
         if (await isEmptyAndOff(served, state)) return seen(routeStateOf(served, []));
         const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
-        if (lags || (state.ok && fileStanding(site) === 'missing')) void inTurn((book) => mend(book, route));
+        if (lags || (state.ok && fileStanding(context) === 'missing')) void inTurn((book) => mend(book, route));
         return evidence(state);
       }),
     );
 
   /** Publishes again what is on record, after a death or a deleted file. An edit and a switch are left alone (I9). */
-  async function mend(book: RouteBook, route: string): Promise<Outcome<string>> {
+  async function mend(book: ProxyRoutes, route: string): Promise<Outcome<string>> {
     const served = recordOf(book, route)?.served ?? null;
-    const isLeft = fileStanding(site) === 'edited' || switches.heldBeside(null) !== undefined;
+    const isLeft = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
     if (served === null || isLeft || options.clock.monotonicMs() < mendAtMs) return ok('not now');
     const published = await publish(book, served);
     if (published.ok) return published;
@@ -199,7 +199,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       const isMeant = (server: string): boolean =>
         launchOf(server)?.incarnation === incarnation &&
         (cut === undefined || !members.some((member) => serverOf(member) === server));
-      const count = await openTowards(master, backendOf(site, route), isMeant, cut);
+      const count = await openTowards(master, backendOf(context, route), isMeant, cut);
       return (await isOff(contract, count)) ? seen(0) : evidence(count);
     });
 
@@ -208,8 +208,8 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       const secure = servedIn(book).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
       if (secure.length === 0 || switches.heldBeside(null) !== undefined) return ok('not now');
       const processes = await master.processes();
-      if (!processes.ok || fileStanding(site) !== 'own') return ok('not now');
-      const loaded = await certificatesOf(site, master, processes.value.current, secure);
+      if (!processes.ok || fileStanding(context) !== 'own') return ok('not now');
+      const loaded = await certificatesOf(context, master, processes.value.current, secure);
       // One unusable pair would fail the whole reload.
       if (!loaded.ok || loaded.value.some(({ state }) => state.problem !== null)) return ok('not now');
       return loaded.value.some(({ isRenewed }) => isRenewed) ? reload(processes.value, book) : ok('the same');
@@ -240,8 +240,8 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         const isNew = members.some(
           ({ incarnation }) => !served?.members.some((one) => one.incarnation === incarnation),
         );
-        if (isNew && fileStanding(site) === 'edited') {
-          return refused(refusal('haproxy-file-edited', `${fileOf(site, 'cfg')} was edited by hand.`));
+        if (isNew && fileStanding(context) === 'edited') {
+          return refused(refusal('haproxy-file-edited', `${fileOf(context, 'cfg')} was edited by hand.`));
         }
         const processes = await master.processes();
         if (!processes.ok && !(await isEmptyAndOff(snapshot, processes))) return processes;
@@ -249,7 +249,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
           const admitted = await admitContract(contract, servedIn(before));
           const coming = admitted.ok ? withPublished(book, staged) : admitted;
-          const valid = coming.ok ? await validate(site, coming.value.book) : coming;
+          const valid = coming.ok ? await validate(context, coming.value.book) : coming;
           if (!valid.ok) return valid;
         }
         const written = await keep(book);
@@ -277,8 +277,8 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     observe: (route, path, host) =>
       withServed(route, (served) =>
         path === null
-          ? observeStream(options, { site, master }, served)
-          : observeRequest(options, { site, master }, served, { path, host }),
+          ? observeStream(options, { context, master }, served)
+          : observeRequest(options, { context, master }, served, { path, host }),
       ),
     drain(route, incarnation, withinMs) {
       const key = `${route} ${incarnation}`;

@@ -1,6 +1,6 @@
 import type { RouteContract } from '@idunn/release';
 import { addressText, placesOf, type RouteAddress } from '@idunn/router';
-import { backendOf, type HaproxySite, linkOf, stemOf } from './names.ts';
+import { backendOf, type HaproxyContext, linkOf, stemOf } from './names.ts';
 
 interface Tenant {
   readonly contract: RouteContract;
@@ -11,12 +11,15 @@ interface Tenant {
 export const under = (prefix: string, path = 'path'): string => `{ ${path},concat(/) -m beg ${prefix}/ }`;
 
 /** One frontend for each address, which the routes on it share. */
-export function frontends(site: HaproxySite, contracts: readonly RouteContract[]): readonly (readonly string[])[] {
+export function frontends(
+  context: HaproxyContext,
+  contracts: readonly RouteContract[],
+): readonly (readonly string[])[] {
   const tenants = contracts.flatMap((contract) => placesOf(contract).map((place) => ({ contract, place })));
-  return [...Map.groupBy(tenants, ({ place }) => place.text).values()].map((shared) => frontend(site, shared));
+  return [...Map.groupBy(tenants, ({ place }) => place.text).values()].map((shared) => frontend(context, shared));
 }
 
-function frontend(site: HaproxySite, tenants: readonly Tenant[]): readonly string[] {
+function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly string[] {
   const [{ place, contract }] = tenants as [Tenant];
   const { host, port } = place.address;
   const isStream = place.kind === 'tcp' || place.kind === 'tls';
@@ -25,10 +28,10 @@ function frontend(site: HaproxySite, tenants: readonly Tenant[]): readonly strin
     `bind ${addressText(place.address)}`,
     ...(host === '::' ? ['v4v6'] : []),
     ...(pairs.length > 0 ? ['ssl ssl-min-ver TLSv1.2'] : []),
-    ...new Set(pairs.map((pair) => `crt '${linkOf(site, pair)}'`)),
+    ...new Set(pairs.map((pair) => `crt '${linkOf(context, pair)}'`)),
     ...(place.kind === 'https' ? [contract.tls?.http2 === false ? 'alpn http/1.1' : 'alpn h2,http/1.1'] : []),
   ];
-  const head = [`frontend idunn:${site.fleet}:${host}:${port}`, bind.join(' ')];
+  const head = [`frontend idunn:${context.fleet}:${host}:${port}`, bind.join(' ')];
   if (isStream) {
     const idleMs = Math.max(...tenants.map((one) => one.contract.idleMs));
     const name = place.kind === 'tls' ? ['tcp-request session set-var(sess.name) ssl_fc_sni,lower'] : [];
@@ -38,10 +41,10 @@ function frontend(site: HaproxySite, tenants: readonly Tenant[]): readonly strin
       'option tcplog',
       `timeout client ${idleMs}`,
       ...name,
-      ...choices(site, tenants, 'sess'),
+      ...choices(context, tenants, 'sess'),
     ];
   }
-  const isClosing = `{ date(0,ms),sub(proc.${stemOf(site)}_closing) lt 0 }`;
+  const isClosing = `{ date(0,ms),sub(proc.${stemOf(context)}_closing) lt 0 }`;
   return [
     ...head,
     'mode http',
@@ -51,7 +54,7 @@ function frontend(site: HaproxySite, tenants: readonly Tenant[]): readonly strin
     'timeout http-keep-alive 75s',
     `http-after-response set-header connection close if ${isClosing} !{ status 101 }`,
     'http-request set-var(txn.name) \'req.hdr(host),lower,regsub("[.]?(:[0-9]*)?$",)\'',
-    ...(place.kind === 'redirect' ? redirects(tenants) : choices(site, tenants, 'txn')),
+    ...(place.kind === 'redirect' ? redirects(tenants) : choices(context, tenants, 'txn')),
   ];
 }
 
@@ -81,10 +84,10 @@ const redirects = (tenants: readonly Tenant[]): readonly string[] => [
 const READING = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
 
 /** The name first, then the longest prefix. A path that a service could take for another route's is refused. */
-function choices(site: HaproxySite, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
-  const own = (status: number): string => `use_backend idunn:${site.fleet}::${status}`;
+function choices(context: HaproxyContext, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
+  const own = (status: number): string => `use_backend idunn:${context.fleet}::${status}`;
   const rules = byName(tenants, scope).flatMap(([named, sharing]) => {
-    const to = ({ contract }: Tenant): string => `use_backend ${backendOf(site, contract.name)} if ${named}`;
+    const to = ({ contract }: Tenant): string => `use_backend ${backendOf(context, contract.name)} if ${named}`;
     const prefixed = sharing
       .flatMap((tenant) => tenant.place.prefixes.map((prefix) => ({ prefix, tenant })))
       .sort((one, other) => other.prefix.length - one.prefix.length);
@@ -108,7 +111,7 @@ function choices(site: HaproxySite, tenants: readonly Tenant[], scope: 'sess' | 
 }
 
 /** What a frontend answers by itself. */
-export const ownAnswers = ({ fleet }: HaproxySite): readonly (readonly string[])[] =>
+export const ownAnswers = ({ fleet }: HaproxyContext): readonly (readonly string[])[] =>
   [400, 404, 421].map((status) => [
     `backend idunn:${fleet}::${status}`,
     'mode http',

@@ -4,27 +4,27 @@ import type { RouteMember } from '@idunn/authority';
 import type { HaproxySettings, RouteTls } from '@idunn/release';
 
 /** One fleet's share of a HAProxy. Several fleets may use the same. */
-export interface HaproxySite extends HaproxySettings {
+export interface HaproxyContext extends HaproxySettings {
   readonly fleet: string;
 }
 
 export const shortDigest = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
-export const fileOf = ({ directory, fleet }: HaproxySite, ending: string): string =>
+export const fileOf = ({ directory, fleet }: HaproxyContext, ending: string): string =>
   join(directory, `idunn-${fleet}.${ending}`);
 
 /** A link to the certificate. HAProxy looks for the key under the same name with `.key`. */
-export const linkOf = (site: HaproxySite, pair: RouteTls['certificates'][number]): string =>
-  fileOf(site, `${shortDigest([pair.certificate, pair.key])}.pem`);
+export const linkOf = (context: HaproxyContext, pair: RouteTls['certificates'][number]): string =>
+  fileOf(context, `${shortDigest([pair.certificate, pair.key])}.pem`);
 
-export const backendOf = ({ fleet }: HaproxySite, route: string): string => `idunn:${fleet}:${route}`;
+export const backendOf = ({ fleet }: HaproxyContext, route: string): string => `idunn:${fleet}:${route}`;
 
 /** What the names of the fleet's variables and Lua actions begin with; a variable's name may have no hyphen. */
-export const stemOf = ({ fleet }: HaproxySite): string => `idunn_${shortDigest(fleet)}`;
+export const stemOf = ({ fleet }: HaproxyContext): string => `idunn_${shortDigest(fleet)}`;
 
 /** What the names of one route's variables begin with. */
-export const variablesOf = ({ fleet }: HaproxySite, route: string): string =>
+export const variablesOf = ({ fleet }: HaproxyContext, route: string): string =>
   `proc.idunn_${shortDigest([fleet, route])}`;
 
 /** A server is one activation, and its name says which. So HAProxy itself tells whom it serves. */

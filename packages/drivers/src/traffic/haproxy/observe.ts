@@ -5,21 +5,29 @@ import { nameToAsk, reachable, type Snapshot } from '@idunn/router';
 import type { ProxyOptions } from '../proxies/port.ts';
 import { requestThroughRoute } from '../router/observe.ts';
 import type { Master } from './master.ts';
-import { type HaproxySite, launchOf, MEMBER_HEADER, shortDigest, variablesOf } from './names.ts';
+import { type HaproxyContext, launchOf, MEMBER_HEADER, shortDigest, variablesOf } from './names.ts';
 
 const OBSERVE_MS = 5_000;
 const LOOK_MS = 5;
 
 interface Observed {
-  readonly site: HaproxySite;
+  readonly context: HaproxyContext;
   readonly master: Master;
 }
 
 /** Sets one of the route's variables, and answers the worker that has it. */
-async function note({ site, master }: Observed, route: string, name: string, text: string): Promise<Outcome<number>> {
+async function note(
+  { context, master }: Observed,
+  route: string,
+  name: string,
+  text: string,
+): Promise<Outcome<number>> {
   const processes = await master.processes();
   if (!processes.ok) return processes;
-  const told = await master.tell(processes.value.current, `set var ${variablesOf(site, route)}_${name} str(${text})`);
+  const told = await master.tell(
+    processes.value.current,
+    `set var ${variablesOf(context, route)}_${name} str(${text})`,
+  );
   return told.ok ? ok(processes.value.current) : told;
 }
 
@@ -51,8 +59,8 @@ export async function observeStream(
   observed: Observed,
   { contract }: Snapshot,
 ): Promise<Evidence<RouteObservation>> {
-  const { site, master } = observed;
-  const reached = `${variablesOf(site, contract.name)}_reached`;
+  const { context, master } = observed;
+  const reached = `${variablesOf(context, contract.name)}_reached`;
   const cleared = await note(observed, contract.name, 'reached', 'nobody');
   if (!cleared.ok) return unknown(cleared.refusal.reason);
   const place = { host: reachable(contract.listen.host), port: contract.listen.port };

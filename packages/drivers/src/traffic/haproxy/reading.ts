@@ -4,7 +4,7 @@ import { addressText, type Snapshot } from '@idunn/router';
 import { routeStateOf } from '../proxies/records.ts';
 import { certificatesOf } from './certificates.ts';
 import type { Master, StatRow } from './master.ts';
-import { backendOf, fileOf, type HaproxySite, launchOf, serverOf, shortDigest, variablesOf } from './names.ts';
+import { backendOf, fileOf, type HaproxyContext, launchOf, serverOf, shortDigest, variablesOf } from './names.ts';
 import { fileStanding } from './own-files.ts';
 
 export const isServer = (row: StatRow): boolean => row['svname'] !== 'BACKEND';
@@ -12,20 +12,24 @@ export const takesRequests = (row: StatRow): boolean =>
   isServer(row) && !/^(?:MAINT|DRAIN|DOWN)/.test(row['status'] ?? '') && row['weight'] !== '0';
 
 /** What the current worker serves. The record gives only the contract, once HAProxy has named its digest. */
-export async function readRoute(site: HaproxySite, master: Master, served: Snapshot): Promise<Outcome<RouteState>> {
+export async function readRoute(
+  context: HaproxyContext,
+  master: Master,
+  served: Snapshot,
+): Promise<Outcome<RouteState>> {
   const { contract } = served;
   const processes = await master.processes();
   if (!processes.ok) return processes;
   const { current } = processes.value;
-  const loaded = await master.variables(current, `${variablesOf(site, contract.name)}_contract`);
+  const loaded = await master.variables(current, `${variablesOf(context, contract.name)}_contract`);
   if (!loaded.ok) return loaded;
   if (loaded.value[0] !== shortDigest(contract)) {
-    const reason = `HAProxy has not loaded route ${contract.name} as ${fileOf(site, 'cfg')} should have it.`;
+    const reason = `HAProxy has not loaded route ${contract.name} as ${fileOf(context, 'cfg')} should have it.`;
     return refused(refusal('haproxy-not-reloaded', reason));
   }
-  const rows = await master.stat(current, backendOf(site, contract.name));
+  const rows = await master.stat(current, backendOf(context, contract.name));
   if (!rows.ok) return rows;
-  const certificates = await certificatesOf(site, master, current, [contract]);
+  const certificates = await certificatesOf(context, master, current, [contract]);
   if (!certificates.ok) return certificates;
   const serving = rows.value.filter(takesRequests);
   const members = serving.flatMap(({ svname = '', addr = '' }): RouteMember[] => {
@@ -36,13 +40,13 @@ export async function readRoute(site: HaproxySite, master: Master, served: Snaps
     if (launch === null || (known !== undefined && addressText(known.backend) !== addr)) return [];
     return [{ ...launch, backend: { host, port: Number(port) } }];
   });
-  const amiss = amissOf(site, served, serving, rows.value);
+  const amiss = amissOf(context, served, serving, rows.value);
   const states = certificates.value.map(({ state }) => state);
   return ok({ ...routeStateOf(served, states), members, ...(amiss === null ? {} : { amiss }) });
 }
 
 function amissOf(
-  site: HaproxySite,
+  context: HaproxyContext,
   served: Snapshot,
   serving: readonly StatRow[],
   all: readonly StatRow[],
@@ -58,7 +62,7 @@ function amissOf(
       ? { kind: 'edited', because: `${because}; idunn restart sets it right` }
       : { kind: 'lagging', because };
   }
-  const standing = fileStanding(site);
+  const standing = fileStanding(context);
   if (standing === 'own') return null;
-  return { kind: 'edited', because: `${fileOf(site, 'cfg')} was ${standing === 'edited' ? 'edited' : 'deleted'}` };
+  return { kind: 'edited', because: `${fileOf(context, 'cfg')} was ${standing === 'edited' ? 'edited' : 'deleted'}` };
 }

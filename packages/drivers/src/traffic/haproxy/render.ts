@@ -5,7 +5,7 @@ import { frontends, ownAnswers, under } from './frontends.ts';
 import {
   backendOf,
   fileOf,
-  type HaproxySite,
+  type HaproxyContext,
   MEMBER_HEADER,
   serverOf,
   shortDigest,
@@ -23,26 +23,26 @@ const FIRST_BYTE_MS = 300_000;
 const STREAMING_TYPES = 'text/event-stream application/grpc';
 const FORWARDED = ['forwarded', ...['for', 'proto', 'host', 'port'].map((name) => `x-forwarded-${name}`)];
 
-export function render(site: HaproxySite, served: readonly Snapshot[]): Configuration {
+export function render(context: HaproxyContext, served: readonly Snapshot[]): Configuration {
   const contracts = served.map(({ contract }) => contract);
   const sections = (servers: (snapshot: Snapshot) => readonly string[], shape: string) => [
     [
       'global',
-      `lua-load '${fileOf(site, 'lua')}'`,
-      `set-var proc.${stemOf(site)}_shape str(${shape})`,
-      `set-var proc.${stemOf(site)}_closing int(0)`,
+      `lua-load '${fileOf(context, 'lua')}'`,
+      `set-var proc.${stemOf(context)}_shape str(${shape})`,
+      `set-var proc.${stemOf(context)}_closing int(0)`,
       ...contracts.flatMap((contract) => {
-        const variables = variablesOf(site, contract.name);
+        const variables = variablesOf(context, contract.name);
         return [`set-var ${variables}_contract str(${shortDigest(contract)})`, `set-var ${variables}_until int(0)`];
       }),
     ],
     // Nothing of the operator's defaults applies: a retry on 503, say, would repeat a write.
     ['defaults', 'log global', 'option dontlognull', 'timeout connect 5s', 'timeout server 300s'],
-    ...frontends(site, contracts),
-    ...ownAnswers(site),
-    ...served.map((snapshot) => [...backend(site, snapshot.contract), ...servers(snapshot)]),
+    ...frontends(context, contracts),
+    ...ownAnswers(context),
+    ...served.map((snapshot) => [...backend(context, snapshot.contract), ...servers(snapshot)]),
   ];
-  const shape = shortDigest([sections(() => [], ''), holdScript(site)]);
+  const shape = shortDigest([sections(() => [], ''), holdScript(context)]);
   const servers = ({ contract, members }: Snapshot): readonly string[] =>
     members.map((member) => `server ${serverLine(contract, member)}`);
   return {
@@ -62,14 +62,14 @@ export const serverLine = ({ serviceProtocol, proxyProtocol, limits }: RouteCont
     ...(limits?.connections === undefined ? [] : [`maxconn ${limits.connections}`]),
   ].join(' ');
 
-function backend(site: HaproxySite, contract: RouteContract): readonly string[] {
+function backend(context: HaproxyContext, contract: RouteContract): readonly string[] {
   const { name, holdMs, idleMs } = contract;
-  const variables = variablesOf(site, name);
+  const variables = variablesOf(context, name);
   // A stream's rule would wait for `date` to change, so it reads the time from a variable.
   const isHeld = `{ ${contract.protocol === 'tcp' ? 'var(txn.now)' : 'date(0,ms)'},sub(${variables}_until) lt 0 }`;
-  const hold = `lua.${stemOf(site)}_hold ${variables} ${holdMs} ${contract.holdRequests} if ${isHeld}`;
+  const hold = `lua.${stemOf(context)}_hold ${variables} ${holdMs} ${contract.holdRequests} if ${isHeld}`;
   const head = [
-    `backend ${backendOf(site, name)}`,
+    `backend ${backendOf(context, name)}`,
     `mode ${contract.protocol}`,
     'balance roundrobin',
     // A refused connection is tried again each second, so a request outlasts the restart of a member that died.
@@ -102,7 +102,7 @@ function backend(site: HaproxySite, contract: RouteContract): readonly string[] 
     `http-request del-header ${OBSERVE_HEADER}`,
     // A hold waits for the requests that have no answer yet, so it must tell these from them.
     `http-response track-sc2 srv_name if { status 101 } || { res.hdr(content-type) -m beg ${STREAMING_TYPES} }`,
-    `http-response lua.${stemOf(site)}_failed ${variables} if { res.hdr(idunn-rejected) -m found }`,
+    `http-response lua.${stemOf(context)}_failed ${variables} if { res.hdr(idunn-rejected) -m found }`,
     `http-response set-header ${MEMBER_HEADER} %[srv_name] if { var(txn.observed) -m found }`,
   ];
 }
@@ -133,15 +133,17 @@ function stripping({ stripPrefix, prefixes = [] }: RouteContract): readonly stri
 }
 
 /** HAProxy has no rule that waits for a variable. Lua runs only during a hold, which ends by HAProxy's own clock. */
-export const holdScript = (site: HaproxySite): string => `-- Written by Idunn: holds requests while a route switches.
+export const holdScript = (
+  context: HaproxyContext,
+): string => `-- Written by Idunn: holds requests while a route switches.
 local function get(txn, name) return txn:get_var(name) or 0 end
 local function add(txn, name, n) txn:set_var(name, get(txn, name) + n) end
 
-core.register_action('${stemOf(site)}_failed', { 'http-res' }, function(txn, route)
+core.register_action('${stemOf(context)}_failed', { 'http-res' }, function(txn, route)
   add(txn, route .. '_failed', 1)
 end, 1)
 
-core.register_action('${stemOf(site)}_hold', { 'http-req', 'tcp-req' }, function(txn, route, longest, most)
+core.register_action('${stemOf(context)}_hold', { 'http-req', 'tcp-req' }, function(txn, route, longest, most)
   if get(txn, route .. '_waiting') >= tonumber(most) then
     add(txn, route .. '_failed', 1)
     add(txn, route .. '_full', 1)

@@ -2,7 +2,7 @@ import type { RoutePort } from '@idunn/authority';
 import { type Clock, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { Snapshot } from '@idunn/router';
 import type { Master, StatRow } from './master.ts';
-import { backendOf, type HaproxySite, serverOf, variablesOf } from './names.ts';
+import { backendOf, type HaproxyContext, serverOf, variablesOf } from './names.ts';
 import { isServer, takesRequests } from './reading.ts';
 import { serverLine } from './render.ts';
 
@@ -20,7 +20,7 @@ const faultsIn = (rows: readonly StatRow[]): number => total(backendIn(rows), 'e
 
 /** Holds, flips and counts in the running worker. Nothing here needs a reload. */
 export class Switches {
-  readonly #site: HaproxySite;
+  readonly #context: HaproxyContext;
   readonly #master: Master;
   readonly #time: { readonly clock: Clock; readonly timers: Timers };
   /** By route: when its hold ends by itself. */
@@ -28,8 +28,8 @@ export class Switches {
   /** By route: the worker that counts its switch, and that worker's faults before it. */
   readonly #counted = new Map<string, { readonly worker: number; readonly faults: number }>();
 
-  constructor(site: HaproxySite, master: Master, time: { readonly clock: Clock; readonly timers: Timers }) {
-    this.#site = site;
+  constructor(context: HaproxyContext, master: Master, time: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#context = context;
     this.#master = master;
     this.#time = time;
   }
@@ -41,7 +41,7 @@ export class Switches {
   }
 
   async hold(worker: number, route: string, termMs: number, waitMs: number): Promise<Outcome<number>> {
-    const variables = variablesOf(this.#site, route);
+    const variables = variablesOf(this.#context, route);
     const rows = this.#counted.get(route)?.worker === worker ? null : await this.#stat(worker, route);
     if (rows?.ok === false) return rows;
     if (rows !== null) this.#counted.set(route, { worker, faults: faultsIn(rows.value) });
@@ -60,7 +60,8 @@ export class Switches {
       const rows = await this.#stat(worker, route);
       if (!rows.ok) return;
       const open = total(rows.value.filter(takesRequests), 'scur') + total(backendIn(rows.value), 'qcur');
-      const table = open === 0 ? null : await this.#master.tell(worker, `show table ${backendOf(this.#site, route)}`);
+      const table =
+        open === 0 ? null : await this.#master.tell(worker, `show table ${backendOf(this.#context, route)}`);
       if (table?.ok !== true) return;
       const streams = [...table.value.matchAll(/ key=(\S+) .* conn_cur=(\d+)/g)]
         .filter(([, server]) => rows.value.some((row) => row['svname'] === server && takesRequests(row)))
@@ -80,7 +81,7 @@ export class Switches {
    * own, because pooled connections belong to a server: none can lead to the old member.
    */
   async flip(worker: number, { contract, members }: Snapshot): Promise<Outcome<string>> {
-    const backend = backendOf(this.#site, contract.name);
+    const backend = backendOf(this.#context, contract.name);
     const rows = await this.#stat(worker, contract.name);
     if (!rows.ok) return rows;
     const come = members.flatMap((member) => [
@@ -103,7 +104,7 @@ export class Switches {
     const counted = this.#counted.get(route);
     this.#counted.delete(route);
     if (counted === undefined) return unknown('HAProxy counts only from a hold on');
-    const variables = variablesOf(this.#site, route);
+    const variables = variablesOf(this.#context, route);
     const counts = await this.#master.variables(counted.worker, ...COUNTS.map((count) => `${variables}_${count}`));
     const rows = await this.#stat(counted.worker, route);
     if (!counts.ok || !rows.ok || rows.value.length === 0) return unknown('the worker that counted has ended');
@@ -118,11 +119,11 @@ export class Switches {
 
   #letGo(route: string): string {
     this.#holds.delete(route);
-    return `set var ${variablesOf(this.#site, route)}_until int(0)`;
+    return `set var ${variablesOf(this.#context, route)}_until int(0)`;
   }
 
   #stat(worker: number, route: string): Promise<Outcome<readonly StatRow[]>> {
-    return this.#master.stat(worker, backendOf(this.#site, route));
+    return this.#master.stat(worker, backendOf(this.#context, route));
   }
 }
 

@@ -8,7 +8,7 @@ import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { Turns } from '../../system/turns.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
-  type RouteBook,
+  type ProxyRoutes,
   readBook,
   recordOf,
   routeStateOf,
@@ -56,11 +56,11 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   let publishing: Promise<unknown> = Promise.resolve();
 
   const servedOf = (route: string): Snapshot | null => (book.ok ? (recordOf(book.value, route)?.served ?? null) : null);
-  const rendered = (of: RouteBook): Rendered =>
+  const rendered = (of: ProxyRoutes): Rendered =>
     of.routes.length === 0 ? NO_FRAGMENTS : render(places, servedIn(of), token);
 
   /** All routes share the fragments, so their changes take turns. */
-  const change = <T>(act: (now: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+  const change = <T>(act: (now: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
       if (!book.ok) book = readBook(bookFile);
       if (!book.ok) return book;
@@ -70,14 +70,14 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
       });
     });
 
-  async function keep(next: RouteBook): Promise<Outcome<'written'>> {
+  async function keep(next: ProxyRoutes): Promise<Outcome<'written'>> {
     const written = await writeBook(bookFile, next);
     if (written.ok) book = ok(next);
     return written;
   }
 
   /** Makes nginx serve what is published. Only a publication replaces an edited fragment. */
-  async function follow(now: RouteBook): Promise<Outcome<'adopted' | 'edited'>> {
+  async function follow(now: ProxyRoutes): Promise<Outcome<'adopted' | 'edited'>> {
     const moved = servedIn(now).filter((snapshot) => pointAtMember(places, snapshot));
     if (moved.length > 0) await syncPath(places.links);
     return fragments.edited() === null ? fragments.adopt(rendered(now)) : ok('edited');
@@ -93,7 +93,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
       : outcome;
 
   /** Only a new build waits for a person: a service is always brought back, or taken down (I9). */
-  function bringsNewBuild(now: RouteBook, { contract, members }: Snapshot): boolean {
+  function bringsNewBuild(now: ProxyRoutes, { contract, members }: Snapshot): boolean {
     const { served, staged } = recordOf(now, contract.name) ?? {};
     const known = [...(served?.members ?? []), ...(staged?.members ?? []), ...(left.get(contract.name) ?? [])];
     return members.some(({ incarnation }) => !known.some((one) => one.incarnation === incarnation));
@@ -134,7 +134,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
   }
 
-  async function publish(now: RouteBook, staged: Staged): Promise<Outcome<'published'>> {
+  async function publish(now: ProxyRoutes, staged: Staged): Promise<Outcome<'published'>> {
     const published = withPublished(now, staged);
     if (!published.ok) return published;
     const { book: next, snapshot } = published.value;

@@ -24,7 +24,10 @@ const DOT_SEGMENT = String.raw`^[^?]*(?:/|\x5c|%2f|%5c)(?:\.|%2e){1,2}(?:[/?;#\x
 export function render(places: NginxPlaces, snapshots: readonly Snapshot[], token: string): Rendered {
   const contracts = snapshots.map(({ contract }) => contract).filter(({ protocol }) => protocol === 'http');
   const streams = snapshots.filter(({ contract }) => contract.protocol === 'tcp').flatMap(streamServer);
-  const servers = [...variablesOf(contracts), ...sitesOf(contracts).flatMap((site) => server(places, site, token))];
+  const servers = [
+    ...variablesOf(contracts),
+    ...sitesOf(contracts).flatMap((context) => server(places, context, token)),
+  ];
   const routes = snapshots.map((snapshot) => {
     const { name, protocol } = snapshot.contract;
     const member = protocol === 'tcp' ? backendOf(snapshot) : '$idunn_member';

@@ -17,7 +17,7 @@ import { z } from 'zod';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, readOwnIfThere } from '../../system/files.ts';
 
-export interface RouteBook {
+export interface ProxyRoutes {
   /** The highest generation of a removed route: one that comes back never gets an old generation again. */
   readonly floor: number;
   /** Sorted by name, so that the same routes render the same text. */
@@ -25,7 +25,7 @@ export interface RouteBook {
 }
 
 export interface BookChange {
-  readonly book: RouteBook;
+  readonly book: ProxyRoutes;
   readonly snapshot: Snapshot;
 }
 
@@ -39,7 +39,7 @@ const stored = z.object({
 });
 
 /** A file that is not there is a book without routes; one that cannot be read is not (I10). */
-export function readBook(file: string): Outcome<RouteBook> {
+export function readBook(file: string): Outcome<ProxyRoutes> {
   try {
     const text = readOwnIfThere(file);
     if (text === null) return ok({ floor: 0, routes: [] });
@@ -51,7 +51,7 @@ export function readBook(file: string): Outcome<RouteBook> {
 }
 
 /** Whole and durable. One writer at a time. */
-export async function writeBook(file: string, book: RouteBook): Promise<Outcome<'written'>> {
+export async function writeBook(file: string, book: ProxyRoutes): Promise<Outcome<'written'>> {
   try {
     await makeDirectory(dirname(file));
     await writeDurably(file, JSON.stringify({ schema: SCHEMA, ...book }), 0o600);
@@ -64,13 +64,13 @@ export async function writeBook(file: string, book: RouteBook): Promise<Outcome<
 const unusable = (file: string, because: string): Outcome<never> =>
   refused(refusal('proxy-records-unusable', `${file}: ${because}.`));
 
-export const recordOf = (book: RouteBook, route: string): RouteRecord | undefined =>
+export const recordOf = (book: ProxyRoutes, route: string): RouteRecord | undefined =>
   book.routes.find((record) => record.route === route);
 
-export const servedIn = ({ routes }: RouteBook): readonly Snapshot[] => routes.flatMap(({ served }) => served ?? []);
+export const servedIn = ({ routes }: ProxyRoutes): readonly Snapshot[] => routes.flatMap(({ served }) => served ?? []);
 
 /** Refuses another target's route and an address that cannot be shared. The same request gives the same snapshot. */
-export function withStaged(book: RouteBook, request: StageRequest): Outcome<BookChange> {
+export function withStaged(book: ProxyRoutes, request: StageRequest): Outcome<BookChange> {
   const staged = decideStage(new Map(book.routes.map((record) => [record.route, record])), book.floor, request);
   if (!staged.ok) return staged;
   const route = request.contract.name;
@@ -79,7 +79,7 @@ export function withStaged(book: RouteBook, request: StageRequest): Outcome<Book
 }
 
 /** The very same `book` comes back when the stage is served already. */
-export function withPublished(book: RouteBook, { stage, generation }: Staged): Outcome<BookChange> {
+export function withPublished(book: ProxyRoutes, { stage, generation }: Staged): Outcome<BookChange> {
   for (const record of book.routes) {
     const decision = decidePublish(record, stage);
     if (decision.kind === 'served-already') return ok({ book, snapshot: decision.served });
@@ -90,12 +90,12 @@ export function withPublished(book: RouteBook, { stage, generation }: Staged): O
   return refused(refusal('route-stage-unknown', `${stage} (generation ${generation}) is not staged.`));
 }
 
-export const withoutRoute = (book: RouteBook, route: string): RouteBook => ({
+export const withoutRoute = (book: ProxyRoutes, route: string): ProxyRoutes => ({
   floor: Math.max(book.floor, recordOf(book, route)?.served?.generation ?? 0),
   routes: book.routes.filter((record) => record.route !== route),
 });
 
-function withRecord({ floor, routes }: RouteBook, record: RouteRecord): RouteBook {
+function withRecord({ floor, routes }: ProxyRoutes, record: RouteRecord): ProxyRoutes {
   const others = routes.filter(({ route }) => route !== record.route);
   return { floor, routes: [...others, record].sort((one, other) => (one.route < other.route ? -1 : 1)) };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FLIP, MANIFEST } from './layout.ts';
-import { SiteBook } from './route-store.ts';
+import { SiteRouteStore } from './route-store.ts';
 import { follow } from './server/release.ts';
 
 const golden = (name: string): string => join(import.meta.dirname, '../../../golden', name);
@@ -30,8 +30,8 @@ test('a release directory is served from the files of the first format', (t) => 
 });
 
 test('the first format of the routed sites is read, and another is refused', () => {
-  const sites = new SiteBook(golden('routed-sites-v1.json')).read();
+  const sites = new SiteRouteStore(golden('routed-sites-v1.json')).read();
   assert.equal(sites.ok && sites.value.get('shop')?.link, '/srv/shop/current');
-  const other = new SiteBook(golden('site-flip-v1.json')).read();
+  const other = new SiteRouteStore(golden('site-flip-v1.json')).read();
   assert.equal(other.ok || other.refusal.code, 'site-routes-unusable');
 });

@@ -15,7 +15,7 @@ export interface RoutedSite {
 const SCHEMA = 'idunn.routed-sites/v1';
 
 /** The sites that have a route. It is written before the route changes, so the next daemon goes on from it (I6). */
-export class SiteBook {
+export class SiteRouteStore {
   readonly #file: string;
   readonly #turns = new Turns();
   #sites: ReadonlyMap<string, RoutedSite> | null = null;

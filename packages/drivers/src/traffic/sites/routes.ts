@@ -15,7 +15,7 @@ import { messageOf } from '../../system/errors.ts';
 import { Turns } from '../../system/turns.ts';
 import type { FileServer } from './file-server.ts';
 import { isFileServer, OBSERVATION } from './protocol.ts';
-import { type RoutedSite, SiteBook } from './route-store.ts';
+import { type RoutedSite, SiteRouteStore } from './route-store.ts';
 
 export interface SiteRoutesOptions {
   readonly bookFile: string;
@@ -30,7 +30,7 @@ const AGAIN_MS = { first: 100, most: 5_000 } as const;
 /** Keeps the running file server the one member of each site's route. A flip changes nothing here. */
 export class SiteRoutes {
   readonly #options: SiteRoutesOptions;
-  readonly #book: SiteBook;
+  readonly #book: SiteRouteStore;
   readonly #turns = new Turns();
   /** Withdraws the next attempt, by target. */
   readonly #retries = new Map<string, () => void>();
@@ -39,7 +39,7 @@ export class SiteRoutes {
 
   constructor(options: SiteRoutesOptions) {
     this.#options = options;
-    this.#book = new SiteBook(options.bookFile);
+    this.#book = new SiteRouteStore(options.bookFile);
     options.server.link.onStanding(() => {
       const activation = options.server.hello?.activation ?? this.#followed;
       if (activation === this.#followed) return;

@@ -11,7 +11,14 @@ import {
   remotePorts,
   servePorts,
 } from '@idunn/machine';
-import { agentPortsOf, FaultyNetwork, MemoryBook, TEST_GREETING, TEST_WELCOME, testKey } from '@idunn/machine/testing';
+import {
+  agentPortsOf,
+  FaultyNetwork,
+  MemoryRegistry,
+  TEST_GREETING,
+  TEST_WELCOME,
+  testKey,
+} from '@idunn/machine/testing';
 import { fakePorts } from '../../ports/all.ts';
 import { Life, silence } from '../../ports/life.ts';
 import type { Scenario } from '../../scenario.ts';
@@ -47,7 +54,7 @@ export class ProtocolRun {
   readonly points: string[] = [];
   readonly counts = { struck: 0, sessions: 0, late: 0, givenUp: 0, neverBegun: 0 };
   readonly #course: ProtocolCourse;
-  readonly #book = new MemoryBook();
+  readonly #book = new MemoryRegistry();
   readonly #drops: Readonly<Record<DropReason, number>>[] = [];
   /** By the number that each call carries as its last argument here. */
   readonly #calls: { isGivenUp: boolean; isBegun: boolean }[] = [];
@@ -84,11 +91,11 @@ export class ProtocolRun {
       hub.accept(whileAlive(wire, isAlive, (text) => void (kindOf(text) === 'late' && (counts.late += 1))));
     };
     const real = hub.caller(RAVEN);
-    const call: Caller['call'] = async ({ method, args }, means) => {
+    const call: Caller['call'] = async ({ method, args }, deps) => {
       const known = { isGivenUp: false, isBegun: false };
       this.#point('before', method);
       const wasAttached = real.standing().kind === 'attached';
-      return real.call({ method, args: [...args, this.#calls.push(known) - 1] }, means).catch((fault: unknown) => {
+      return real.call({ method, args: [...args, this.#calls.push(known) - 1] }, deps).catch((fault: unknown) => {
         known.isGivenUp = fault instanceof MachineSilent;
         if (known.isGivenUp && wasAttached) counts.givenUp += 1;
         if (known.isGivenUp && wasAttached && !known.isBegun) counts.neverBegun += 1;
@@ -115,12 +122,12 @@ export class ProtocolRun {
     const clock = { ...time.clock, monotonicMs: () => time.monotonicMs + AGENT_AHEAD_MS };
     const ports = agentPortsOf({ release, workload, channel, lease });
     const served = servePorts(ports, { clock, timers: own.timers });
-    const answer: Callee['answer'] = async ({ method, args }, means) => {
+    const answer: Callee['answer'] = async ({ method, args }, deps) => {
       const known = this.#calls[Number(args.at(-1))] ?? { isGivenUp: true, isBegun: false };
       if (known.isGivenUp) this.broken.push(`${method} was begun after the hub gave it up`);
       if (known.isBegun) this.broken.push(`${method} was begun twice`);
       known.isBegun = true;
-      const value: Json = await served.answer({ method, args: args.slice(0, -1) }, means);
+      const value: Json = await served.answer({ method, args: args.slice(0, -1) }, deps);
       this.#point('after', method);
       return life.alive ? value : silence();
     };

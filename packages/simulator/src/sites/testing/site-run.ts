@@ -164,8 +164,8 @@ export class SiteRun {
       this.engine = null;
       this.time.after(25, () => this.#begin());
     });
-    const means = { shapes: { [TARGET]: SHAPE }, clients: new Map(), store: this.#store.open(), ids: this };
-    const base = fakePorts(this.world, life, means);
+    const deps = { shapes: { [TARGET]: SHAPE }, clients: new Map(), store: this.#store.open(), ids: this };
+    const base = fakePorts(this.world, life, deps);
     const ports: EnginePorts = { ...base, release: this.#release(base.release, life), site: this.disk.port(life) };
     const onFault = (fault: unknown): void =>
       this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));

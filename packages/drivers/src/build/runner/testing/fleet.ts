@@ -10,7 +10,7 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import {
-  type AuthorizationBook,
+  type AuthorizationStore,
   createLocalReleaseService,
   type Fleet,
   type InstalledTarget,
@@ -103,7 +103,7 @@ export async function bench(
     id?: string;
     bindings: Readonly<Record<string, string>>;
     installed?: readonly InstalledTarget[];
-    authorizations?: Pick<AuthorizationBook, 'current'>;
+    authorizations?: Pick<AuthorizationStore, 'current'>;
   },
 ): Promise<RunnerBench> {
   const root = await temporary(context);

@@ -14,7 +14,7 @@ export const valueOf = <T>(outcome: Outcome<T>): T =>
   outcome.ok ? outcome.value : assert.fail(outcome.refusal.reason);
 
 /** One machine with one store of files. */
-export interface FileSite {
+export interface FileContext {
   readonly store: StorePlace;
   readonly directory: string;
   readonly copier: StoreCopier;
@@ -27,10 +27,10 @@ export interface FileSite {
   /** Waits for the copier's events. */
   when(holds: () => boolean): Promise<void>;
   /** The same disk under a new daemon, which the old one told nothing. */
-  again(): FileSite;
+  again(): FileContext;
 }
 
-export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePlace> = {}, top?: string): FileSite {
+export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePlace> = {}, top?: string): FileContext {
   const base = top ?? mkdtempSync(join(tmpdir(), 'file copies-'));
   const [root, work] = [join(base, 'state'), join(base, 'work')];
   for (const directory of [root, work]) mkdirSync(directory, { recursive: true });
@@ -51,11 +51,11 @@ export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePl
     bucket: {
       ...bucket,
       upload(key, ...rest) {
-        site.uploads.push(key);
-        return site.upload(key, ...rest);
+        context.uploads.push(key);
+        return context.upload(key, ...rest);
       },
       download(key, ...rest) {
-        site.downloads.push(key);
+        context.downloads.push(key);
         return bucket.download(key, ...rest);
       },
     },
@@ -67,7 +67,7 @@ export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePl
     await copier.close();
     await removeTree(base);
   });
-  const site: FileSite = {
+  const context: FileContext = {
     store,
     directory: join(root, 'uploads'),
     copier,
@@ -75,8 +75,8 @@ export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePl
     downloads: [],
     upload: (...request) => bucket.upload(...request),
     write(path, content) {
-      mkdirSync(dirname(join(site.directory, path)), { recursive: true });
-      writeFileSync(join(site.directory, path), content);
+      mkdirSync(dirname(join(context.directory, path)), { recursive: true });
+      writeFileSync(join(context.directory, path), content);
     },
     when: (holds) =>
       new Promise((resolve) => {
@@ -86,7 +86,7 @@ export function siteOf(t: TestContext, bucket: BlobBucket, more: Partial<StorePl
       }),
     again: () => siteOf(t, bucket, more, base),
   };
-  return site;
+  return context;
 }
 
 export const blobsAmong = (keys: readonly string[]): number => keys.filter((key) => key.startsWith('blobs/')).length;

@@ -3,7 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { isErrno } from '../../../system/errors.ts';
 import { identify, vital } from '../../../system/linux/identity.ts';
 import type { ExecCause, ExecEnd, ExecOrders, Executing, RunningExec } from '../../supervisor/executing.ts';
-import type { ExecSite, StartedExec } from './start-exec.ts';
+import type { ExecContext, StartedExec } from './start-exec.ts';
 
 /** A command that may write gets so long to end by itself, in milliseconds. A handover may be waiting for it. */
 const GRACE_MS = 2_000;
@@ -21,11 +21,11 @@ interface Entry {
 
 /** The commands of `idunn exec` that run. */
 export class Execs implements Executing {
-  readonly #site: ExecSite;
+  readonly #context: ExecContext;
   readonly #entries = new Set<Entry>();
 
-  constructor(site: ExecSite) {
-    this.#site = site;
+  constructor(context: ExecContext) {
+    this.#context = context;
   }
 
   async startExec(request: ExecOrders): Promise<Outcome<RunningExec>> {
@@ -43,7 +43,7 @@ export class Execs implements Executing {
     let started: Outcome<StartedExec> | null = null;
     try {
       const [{ startCommand }] = await load();
-      started = await startCommand(request, this.#site, undo);
+      started = await startCommand(request, this.#context, undo);
       return started.ok ? ok(this.#follow(entry, started.value, finish)) : started;
     } finally {
       if (started?.ok !== true) await finish();
@@ -53,7 +53,7 @@ export class Execs implements Executing {
   async clearExec(run: string, activation: string): Promise<void> {
     if (!(await this.#endGroups(run, activation))) throw new Error(`processes of ${run} outlive SIGKILL`);
     // Looking at them removes the files of those that have ended.
-    await this.#site.joins.joined(activation);
+    await this.#context.joins.joined(activation);
   }
 
   /** Ends the commands of an activation. A fence concerns only those that may write. */
@@ -66,7 +66,7 @@ export class Execs implements Executing {
 
   #follow(entry: Entry, started: StartedExec, finish: () => Promise<void>): RunningExec {
     const streams = started.streams.attach(started.pipes);
-    const { from } = this.#site.machine;
+    const { from } = this.#context.machine;
     const spawned = identify(started.pid, null, from);
     const lives = (): boolean => spawned.kind === 'seen' && vital(spawned.value, from).kind === 'seen';
     // What it started goes with it: by the end of its namespace, or of its group.
@@ -85,7 +85,7 @@ export class Execs implements Executing {
       // A shell at a terminal ignores SIGTERM. A stop of the tree sends that itself.
       if (streams.hasTerminal) signal('SIGHUP');
       else if (cause !== 'fenced' && cause !== 'service-stopped') signal('SIGTERM');
-      withdraw = this.#site.options.timers.after(GRACE_MS, kill);
+      withdraw = this.#context.options.timers.after(GRACE_MS, kill);
     };
     if (entry.cause !== null) entry.end(entry.cause);
     // One that has exited by itself was not ended for any cause.
@@ -102,7 +102,7 @@ export class Execs implements Executing {
 
   async #endGroups(run: string, activation: string): Promise<boolean> {
     const [{ groupsOf }, { endGroups }] = await load();
-    return endGroups(groupsOf(this.#site, run, activation), this.#site.options.timers);
+    return endGroups(groupsOf(this.#context, run, activation), this.#context.options.timers);
   }
 }
 

@@ -22,7 +22,7 @@ import { readOnlyWords, type SpawnedCommand, spawnReadOnly, statePaths } from '.
 import { type OpenedStreams, openPipes } from './streams.ts';
 import { openTerminal } from './terminal.ts';
 
-export interface ExecSite {
+export interface ExecContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly joins: Pick<Joining, 'startJoined' | 'joined'>;
@@ -32,7 +32,7 @@ export interface ExecSite {
 export type StartedExec = SpawnedCommand & { readonly streams: OpenedStreams };
 
 /** Every group that a command may stand in: its own, or the one below the activation that it joined. */
-export function groupsOf({ options, machine }: ExecSite, run: string, activation: string): KeeperOrders['groups'] {
+export function groupsOf({ options, machine }: ExecContext, run: string, activation: string): KeeperOrders['groups'] {
   const mount = machine.room?.hierarchy.mount;
   const paths = [groupOf(machine, run), groupOf(machine, join(activation, JOINED, run))];
   return {
@@ -58,10 +58,10 @@ function insteadOfExec({ target, manager, runs }: Ticket, process: ReturnType<ty
 /** Starts a command under its keeper. `undo` collects what has to be undone afterwards, however it went. */
 export async function startCommand(
   request: ExecOrders,
-  site: ExecSite,
+  context: ExecContext,
   undo: (() => unknown)[],
 ): Promise<Outcome<StartedExec>> {
-  const { options, machine } = site;
+  const { options, machine } = context;
   const { run, target, state, withLease, terminal } = request;
   const { activation } = request.activation;
   const files = processFiles(options.roots.runtime, activation);
@@ -78,28 +78,28 @@ export async function startCommand(
   if (!prepared.ok) return prepared;
   const words = commandWords(request, prepared.value.command);
   if (!words.ok) return words;
-  const confined = withLease ? ok(null) : await confine(request, site, files.directory, runs);
+  const confined = withLease ? ok(null) : await confine(request, context, files.directory, runs);
   if (!confined.ok) return confined;
 
   const sqlite = (withLease ? [] : (state?.stores ?? [])).filter(({ kind }) => kind === 'sqlite');
   const databases = sqlite.map(({ path }) => join(state?.root ?? '', path));
-  const keeper = await startKeeper({ groups: groupsOf(site, run, activation), databases, runs });
+  const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, runs });
   if (!keeper.ok) return keeper;
   undo.push(keeper.value);
-  if (site.isStopping(activation)) return notServing;
+  if (context.isStopping(activation)) return notServing;
   const streams = (terminal === null ? null : openTerminal(terminal, runs, options.timers)) ?? openPipes(runs);
   undo.push(() => streams.close());
   const started =
     confined.value === null
-      ? await joinTree({ ...prepared.value, command: words.value }, site, streams)
+      ? await joinTree({ ...prepared.value, command: words.value }, context, streams)
       : await spawnReadOnly(words.value, confined.value, streams);
   return started.ok ? ok({ ...started.value, streams }) : started;
 }
 
 /** It gets the program's limits for itself, so that it cannot use up the program's (I7). */
-async function confine(request: ExecOrders, site: ExecSite, directory: string, runs: RunsAs | null) {
+async function confine(request: ExecOrders, context: ExecContext, directory: string, runs: RunsAs | null) {
   const { run, launch, state } = request;
-  const { options, machine } = site;
+  const { options, machine } = context;
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
   const view = await prepareView(request, runs, options);
   if (!view.ok) return view;
@@ -111,10 +111,10 @@ async function confine(request: ExecOrders, site: ExecSite, directory: string, r
 
 async function joinTree(
   request: StartRequest,
-  site: ExecSite,
+  context: ExecContext,
   { stdio }: OpenedStreams,
 ): Promise<Outcome<SpawnedCommand>> {
-  const joined = await site.joins.startJoined({ ...request, name: request.requestId, stdio });
+  const joined = await context.joins.startJoined({ ...request, name: request.requestId, stdio });
   if (!joined.ok) return joined;
   const { pipes, pid, ended } = joined.value;
   if (pipes === null) throw new TypeError('the id of a command is used once');

@@ -240,9 +240,9 @@ test('I2: a launcher that becomes its program while it is observed is reported a
   }
   // Launcher and program share one executable, so that only argv tells.
   const { clock, timers } = bench.options;
-  const site = { files, digests: new Slow(), from: ownStandpoint(clock.bootId), timers };
-  assert.equal((await observeProcess(handle, RELEASE, site)).kind, 'unknown');
-  const settled = await observeProcess(handle, RELEASE, site);
+  const context = { files, digests: new Slow(), from: ownStandpoint(clock.bootId), timers };
+  assert.equal((await observeProcess(handle, RELEASE, context)).kind, 'unknown');
+  const settled = await observeProcess(handle, RELEASE, context);
   assert.equal(settled.kind === 'seen' && settled.value.gate, undefined);
   assert.equal(settled.kind === 'seen' && settled.value.argv, handle.argv);
 });

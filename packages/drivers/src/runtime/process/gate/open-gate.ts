@@ -15,7 +15,7 @@ const GATE_MS = 10_000;
 /** Between two looks at a process that is just becoming the program, in milliseconds. */
 const LOOK_MS = 1;
 
-export interface GateSite {
+export interface GateContext {
   readonly files: ProcessFiles;
   readonly from: Standpoint;
   readonly timers: Timers;
@@ -25,44 +25,44 @@ export interface GateSite {
  * Lets exactly this process become its program under the epoch, and answers once it has. A repeat finds it open; a
  * launcher that was told of a grant which its lease row does not name goes on waiting.
  */
-export async function openGate(handle: ProcessHandle, epoch: number, site: GateSite): Promise<Outcome<'open'>> {
-  const before = await whenGateStateKnown(handle, site);
+export async function openGate(handle: ProcessHandle, epoch: number, context: GateContext): Promise<Outcome<'open'>> {
+  const before = await whenGateStateKnown(handle, context);
   if (!before.ok) return before;
   if (before.value === 'waiting') {
-    const told = await tell(handle, epoch, site);
+    const told = await tell(handle, epoch, context);
     // Somebody else's grant may have opened it meanwhile.
-    if (!told.ok && !existsSync(site.files.opened)) return told;
+    if (!told.ok && !existsSync(context.files.opened)) return told;
   }
-  const after = await whenGateStateKnown(handle, site);
+  const after = await whenGateStateKnown(handle, context);
   if (!after.ok) return after;
   if (after.value === 'waiting') return closed(handle, 'its launcher goes on waiting');
-  const opened = await openedFor(site.files);
+  const opened = await openedFor(context.files);
   return opened === epoch
     ? ok('open')
     : refused(refusal('gate-opened-otherwise', `The gate of ${handle.activation} was opened for epoch ${opened}.`));
 }
 
 /** Who stands in the process of a gated start, as soon as that can be told. */
-export async function whenGateStateKnown(handle: ProcessHandle, site: GateSite): Promise<Outcome<GateState>> {
+export async function whenGateStateKnown(handle: ProcessHandle, context: GateContext): Promise<Outcome<GateState>> {
   const { activation, identity } = handle;
-  const ticket = readTicket(site.files);
+  const ticket = readTicket(context.files);
   if (ticket === null || ticket === 'damaged') return closed(handle, 'its ticket cannot be read');
   if (ticket.gate === undefined) return closed(handle, 'it was started without a gate');
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
-    const alive = vital(identity, site.from);
+    const alive = vital(identity, context.from);
     if (alive.kind === 'absent') {
       return refused(refusal('gate-process-gone', `Process ${identity.pid} of ${activation} is gone.`));
     }
-    const stands = await gateStateOf(identity.pid, ticket, site.files).catch(() => null);
+    const stands = await gateStateOf(identity.pid, ticket, context.files).catch(() => null);
     if (alive.kind === 'seen' && stands?.kind === 'seen') return ok(stands.value.standing);
     if (waitedMs >= GATE_MS) return closed(handle, 'the process cannot be identified');
-    await new Promise<void>((resolve) => void site.timers.after(LOOK_MS, resolve));
+    await new Promise<void>((resolve) => void context.timers.after(LOOK_MS, resolve));
   }
 }
 
-async function tell(handle: ProcessHandle, epoch: number, site: GateSite): Promise<Outcome<'told'>> {
+async function tell(handle: ProcessHandle, epoch: number, context: GateContext): Promise<Outcome<'told'>> {
   const { identity, activation } = handle;
-  const { files, from, timers } = site;
+  const { files, from, timers } = context;
   const reached = await reach(
     { main: identity, path: files.gate, from, timers, abandoned: () => existsSync(files.opened) },
     GATE_MS,

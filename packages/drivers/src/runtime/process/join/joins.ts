@@ -15,7 +15,7 @@ import { stopGroup } from '../stop.ts';
 import { readTicket, type Ticket } from '../ticket.ts';
 import type { DeathWatch } from '../watch.ts';
 import { JOINED, joinedFiles, joinedNames, removeAllJoined, removeJoined } from './joined-files.ts';
-import { type JoinSite, type Spawned, spawnJoined } from './start-joined.ts';
+import { type JoinContext, type Spawned, spawnJoined } from './start-joined.ts';
 
 interface Running {
   readonly process: JoinedProcess;
@@ -25,15 +25,15 @@ interface Running {
 
 /** The processes that joined activations. What concerns one activation happens in turn. */
 export class Joins implements Joining {
-  readonly #site: JoinSite;
+  readonly #context: JoinContext;
   readonly #deaths: DeathWatch;
   readonly #killMs: number;
   readonly #turns = new Turns();
   /** By `ACTIVATION/NAME`, until each has ended and its files are gone. */
   readonly #running = new Map<string, Running>();
 
-  constructor(site: JoinSite, deaths: DeathWatch, killMs: number) {
-    this.#site = site;
+  constructor(context: JoinContext, deaths: DeathWatch, killMs: number) {
+    this.#context = context;
     this.#deaths = deaths;
     this.#killMs = killMs;
     deaths.subscribe(({ activation: key }) => this.#running.get(key)?.died());
@@ -44,7 +44,7 @@ export class Joins implements Joining {
     return this.#turns.take(activation, async () => {
       const earlier = await this.#find(activation, request.name);
       if (earlier !== null) return ok({ ...earlier, pipes: null });
-      const spawned = await spawnJoined(request, this.#files(activation), this.#site);
+      const spawned = await spawnJoined(request, this.#files(activation), this.#context);
       if (spawned.ok && 'identity' in spawned.value) {
         return ok(this.#follow(activation, request.name, spawned.value.identity, spawned.value.child));
       }
@@ -78,7 +78,8 @@ export class Joins implements Joining {
   /** The activation's tree is gone. Resolves when the logs of all that had joined it are whole. */
   async closeOutputs(activation: string): Promise<void> {
     const files = this.#files(activation);
-    for (const name of await joinedNames(files)) await closeOutput(joinedFiles(files, name), this.#site.options.timers);
+    for (const name of await joinedNames(files))
+      await closeOutput(joinedFiles(files, name), this.#context.options.timers);
   }
 
   /** The activation's tree is gone. */
@@ -92,11 +93,11 @@ export class Joins implements Joining {
     if (known !== undefined) return known.process;
     const files = joinedFiles(this.#files(activation), name);
     if (readTicket(files) === null) return null;
-    const { from, room } = this.#site.machine;
+    const { from, room } = this.#context.machine;
     const search = { activation, files, from, unified: room?.hierarchy ?? null, expectedGroup: null };
     // A damaged ticket would lead to a search by environment, which finds the main process.
     const found = this.#isManaged(activation)
-      ? await (await this.#site.managed()).joins.find(activation, name)
+      ? await (await this.#context.managed()).joins.find(activation, name)
       : ticketIn(files) && (await findProcess(search));
     if (found?.kind === 'unknown') throw new Error(`${name} of ${activation} cannot be judged: ${found.because}`);
     if (found?.kind === 'seen' && found.value.main === 'alive') {
@@ -107,7 +108,7 @@ export class Joins implements Joining {
   }
 
   #follow(activation: string, name: string, identity: ProcessIdentity, spawned: Spawned['child']): JoinedProcess {
-    const { options, machine, digests } = this.#site;
+    const { options, machine, digests } = this.#context;
     const key = `${activation}/${name}`;
     const files = joinedFiles(this.#files(activation), name);
     const ticket = ticketIn(files);
@@ -117,7 +118,7 @@ export class Joins implements Joining {
     if (spawned === null) this.#deaths.watch(handle, files.alive);
     let isCutOff = false;
     const told = async (): Promise<Exit | null> =>
-      identity.manager === undefined ? null : (await this.#site.managed()).joins.exit(activation, name);
+      identity.manager === undefined ? null : (await this.#context.managed()).joins.exit(activation, name);
     const ended = (spawned?.exit ?? death.promise.then(told)).then(async (exit) => {
       isCutOff = this.#running.get(key)?.isCutOff === true || this.#failedWithMain(activation, exit);
       // What cannot be cleared now keeps its ticket, and is cleared before the name is used again.
@@ -125,7 +126,7 @@ export class Joins implements Joining {
       this.#running.delete(key);
       return exit;
     });
-    const site = { files, digests, from: machine.from, timers: options.timers };
+    const context = { files, digests, from: machine.from, timers: options.timers };
     const process: JoinedProcess = {
       name,
       pid: identity.pid,
@@ -134,7 +135,7 @@ export class Joins implements Joining {
       runningMs: () => Number(ticksSinceBoot() - BigInt(identity.startTime)) * TICK_MS,
       wasCutOff: () => isCutOff,
       async observe() {
-        const observed = await observeProcess(handle, ticket.release, site);
+        const observed = await observeProcess(handle, ticket.release, context);
         return observed.kind === 'seen' ? seen({ ...observed.value, launchedArgv: ticket.argv }) : observed;
       },
       stop: async (graceMs) => {
@@ -160,7 +161,7 @@ export class Joins implements Joining {
   #failedWithMain(activation: string, exit: Exit | null): boolean {
     const files = this.#files(activation);
     const main = ticketIn(files);
-    return exit?.code !== 0 && (main === null || statusOf(main, files, this.#site.machine.from) !== 'running');
+    return exit?.code !== 0 && (main === null || statusOf(main, files, this.#context.machine.from) !== 'running');
   }
 
   /** Kills what a process left behind, and removes its group and files. */
@@ -170,14 +171,14 @@ export class Joins implements Joining {
     const directory = this.#directory(activation, name);
     if (directory !== null) removeGroup(directory);
     const files = joinedFiles(this.#files(activation), name);
-    await closeOutput(files, this.#site.options.timers);
+    await closeOutput(files, this.#context.options.timers);
     await removeJoined(files);
   }
 
   /** An empty name means all of them. */
   async #stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
-    if (this.#isManaged(activation)) return (await this.#site.managed()).joins.stop(activation, name, graceMs);
-    const { machine, options } = this.#site;
+    if (this.#isManaged(activation)) return (await this.#context.managed()).joins.stop(activation, name, graceMs);
+    const { machine, options } = this.#context;
     const directory = this.#directory(activation, name);
     if (directory === null) return GONE;
     return stopGroup(directory, graceMs, { from: machine.from, timers: options.timers, killMs: this.#killMs });
@@ -185,7 +186,7 @@ export class Joins implements Joining {
 
   /** `null` where nothing can have joined. */
   #directory(activation: string, name: string): string | null {
-    const { machine } = this.#site;
+    const { machine } = this.#context;
     const main = ticketIn(this.#files(activation));
     const group = main === null ? groupOf(machine, activation) : main.controlGroup;
     const unified = machine.hierarchies.find((hierarchy) => hierarchy.name === 'unified');
@@ -197,7 +198,7 @@ export class Joins implements Joining {
   }
 
   #files(activation: string): ProcessFiles {
-    return processFiles(this.#site.options.roots.runtime, activation);
+    return processFiles(this.#context.options.roots.runtime, activation);
   }
 }
 

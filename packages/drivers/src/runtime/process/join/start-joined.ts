@@ -25,7 +25,7 @@ import { NSENTER } from '../writable/namespace.ts';
 import { namespaceFor } from '../writable/view.ts';
 import { JOINED, joinedDirectory, joinedFiles } from './joined-files.ts';
 
-export interface JoinSite {
+export interface JoinContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly digests: FileDigests;
@@ -43,17 +43,17 @@ export interface Spawned {
 type Joined = Outcome<Spawned | { readonly exit: Exit }>;
 
 /** Spawns a process in a group below the activation's. `files` are the activation's own. */
-export async function spawnJoined(request: JoinStart, files: ProcessFiles, site: JoinSite): Promise<Joined> {
-  const { options, machine } = site;
+export async function spawnJoined(request: JoinStart, files: ProcessFiles, context: JoinContext): Promise<Joined> {
+  const { options, machine } = context;
   const { activation } = request.activation;
   const main = readTicket(files);
   if (main === null || main === 'damaged' || main.target !== request.target) return closed(request, NOT_RUNNING);
-  if (main.manager !== undefined) return joinManaged(request, files, { ...main, manager: main.manager }, site);
+  if (main.manager !== undefined) return joinManaged(request, files, { ...main, manager: main.manager }, context);
   if (main.controlGroup === null || machine.room === null) {
     return refused(refusal('join-needs-control-group', `${request.target} runs without a control group.`));
   }
   const [program] = request.command.argv;
-  const running = await executed(request.command, site.digests);
+  const running = await executed(request.command, context.digests);
   if (!running.ok) return running;
   const { words, marks } = running.value;
   const limit = openFilesWords(request.launch.limits, machine.prlimit);
@@ -76,7 +76,7 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   // I1: nothing is awaited from this look to the spawn. A tree that was seen empty has no main process, and whoever
   // looks at the tree later sees the new process in it.
   if (statusOf(main, files, machine.from) !== 'running') return closed(request, NOT_RUNNING);
-  if (site.isStopping(activation)) return closed(request, 'it is being stopped');
+  if (context.isStopping(activation)) return closed(request, 'it is being stopped');
   makeGroup(group.hierarchy, group.path);
   const become = userWords(main.runs ?? null);
   const born = await giveBirth({
@@ -104,21 +104,21 @@ async function joinManaged(
   request: JoinStart,
   files: ProcessFiles,
   main: Ticket & { readonly manager: ManagerContract },
-  site: JoinSite,
+  context: JoinContext,
 ): Promise<Joined> {
-  const { from } = site.machine;
-  const running = await executed(request.command, site.digests);
+  const { from } = context.machine;
+  const running = await executed(request.command, context.digests);
   if (!running.ok) return running;
-  const unleased = await withoutLease(request, site.options);
+  const unleased = await withoutLease(request, context.options);
   if (unleased !== null) return closed(request, unleased);
   const { words, marks } = running.value;
   const ticket = { ...ticketFor(request, words, from, null, null, null), ...marks, manager: main.manager };
-  const started = await (await site.managed()).joins.start(request, words, ticket, main.runs, async () => {
+  const started = await (await context.managed()).joins.start(request, words, ticket, main.runs, async () => {
     await makeDirectory(joinedDirectory(files));
     await placePrivate(joinedFiles(files, request.name).ticket, `${JSON.stringify(ticket)}\n`);
     // I1: whoever sees the main process gone after this look also sees the ticket.
     if (statusOf(main, files, from) !== 'running') return closed(request, NOT_RUNNING);
-    return site.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');
+    return context.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');
   });
   if (!started.ok) return started;
   return ok('exit' in started.value ? started.value : { ...started.value, child: null });

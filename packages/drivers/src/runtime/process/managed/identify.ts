@@ -16,7 +16,7 @@ import type { Ticket } from '../ticket.ts';
 const LOOK_MS = 2;
 const LOOKS = 2_500;
 
-export interface IdentitySite {
+export interface IdentityContext {
   readonly from: Standpoint;
   readonly unified: Hierarchy | null;
   readonly timers: Timers;
@@ -26,7 +26,7 @@ export interface IdentitySite {
 export async function identifyManaged(
   { pid, run, unit }: ManagedProcess,
   { ticket, files, contract: { driver } }: { ticket: Ticket; files: ProcessFiles; contract: ManagerContract },
-  { from, unified, timers }: IdentitySite,
+  { from, unified, timers }: IdentityContext,
 ): Promise<Evidence<ProcessIdentity>> {
   const found = identify(pid, null, from);
   if (found.kind !== 'seen') return found;

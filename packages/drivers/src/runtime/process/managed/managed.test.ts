@@ -23,7 +23,7 @@ const MANAGED: Partial<LaunchContract> = { manager: { driver: 'nomad' } };
 const AS_ROOT = { ...LIMIT, skip: process.geteuid?.() !== 0 };
 const POLL = { interval: 5, timeout: 20_000 };
 
-function site(t: TestContext) {
+function context(t: TestContext) {
   const manager = new PlainManager();
   const { managers } = manager.options(t);
   // No sweep: every death has to be told by an event.
@@ -61,7 +61,7 @@ function site(t: TestContext) {
 
 describe('a daemon that dies during a start', GROUPS, () => {
   test('I1: a start that is still pending is withdrawn, and never runs', LIMIT, async (t) => {
-    const { manager, bench, request, next, cutAt, names } = site(t);
+    const { manager, bench, request, next, cutAt, names } = context(t);
     const [asked, cut] = [await request(), cutAt('pending')];
     const { activation } = asked.activation;
     const first = bench.driver.start(asked);
@@ -81,7 +81,7 @@ describe('a daemon that dies during a start', GROUPS, () => {
   });
 
   test('I6: a start that runs unrecorded is taken over, not doubled', LIMIT, async (t) => {
-    const { manager, bench, request, next, cutAt } = site(t);
+    const { manager, bench, request, next, cutAt } = context(t);
     const [asked, cut] = [await request(), cutAt('spawned')];
     const first = bench.driver.start(asked);
     await cut.reached;
@@ -92,7 +92,7 @@ describe('a daemon that dies during a start', GROUPS, () => {
   });
 
   test('one that ended unrecorded is spent, and its exit is known', LIMIT, async (t) => {
-    const { bench, launch, next, files, kill, names } = site(t);
+    const { bench, launch, next, files, kill, names } = context(t);
     const handle = await bench.start(launch);
     unlinkSync(files(handle.activation).process);
     await kill(handle);
@@ -104,7 +104,7 @@ describe('a daemon that dies during a start', GROUPS, () => {
 
 describe('a manager that fails', GROUPS, () => {
   test('one that is away refuses the start before the ticket, so nothing stays in doubt', LIMIT, async (t) => {
-    const { manager, bench, request } = site(t);
+    const { manager, bench, request } = context(t);
     const asked = await request();
     manager.isAway = true;
     assert.equal(codeOf(await bench.driver.start(asked)), 'manager-unreachable');
@@ -112,7 +112,7 @@ describe('a manager that fails', GROUPS, () => {
   });
 
   test('I10: while it is away a death is still told, and the end waits for it', LIMIT, async (t) => {
-    const { manager, bench, launch, next, names } = site(t);
+    const { manager, bench, launch, next, names } = context(t);
     const handle = await bench.start(launch);
     manager.isAway = true;
     const driver = next();
@@ -130,7 +130,7 @@ describe('a manager that fails', GROUPS, () => {
   });
 
   test('a program without a group of its own is refused and ended', LIMIT, async (t) => {
-    const { manager, bench, request } = site(t);
+    const { manager, bench, request } = context(t);
     manager.hasGroups = false;
     assert.equal(codeOf(await bench.driver.start(await request())), 'manager-shares-group');
     assert.equal(manager.units.size, 0);
@@ -139,7 +139,7 @@ describe('a manager that fails', GROUPS, () => {
 
 describe('an operator’s hand', GROUPS, () => {
   test('I4: a changed unit is a disagreement', LIMIT, async (t) => {
-    const { manager, bench, launch } = site(t);
+    const { manager, bench, launch } = context(t);
     const handle = await bench.start(launch);
     assert.deepEqual(await bench.driver.disagreement?.(handle), absent);
     const unit = manager.units.get(handle.activation);
@@ -151,7 +151,7 @@ describe('an operator’s hand', GROUPS, () => {
   });
 
   test('I1: a unit that is started again is never the activation, and ends with it', LIMIT, async (t) => {
-    const { manager, bench, launch, kill } = site(t);
+    const { manager, bench, launch, kill } = context(t);
     const { driver } = bench;
     const handle = await bench.start(launch);
     await kill(handle);
@@ -168,7 +168,7 @@ describe('an operator’s hand', GROUPS, () => {
 
 describe('what is left in a manager', GROUPS, () => {
   test('a name that a retirement could not remove goes later', LIMIT, async (t) => {
-    const { manager, bench, launch, kill, names } = site(t);
+    const { manager, bench, launch, kill, names } = context(t);
     const [ended, serving] = [await bench.start(launch), await bench.start(launch)];
     await kill(ended);
     manager.isAway = true;
@@ -181,7 +181,7 @@ describe('what is left in a manager', GROUPS, () => {
   });
 
   test('a lost runtime directory ends nothing that serves, and a reboot leaves no name', LIMIT, async (t) => {
-    const { manager, bench, launch, next, lives, names } = site(t);
+    const { manager, bench, launch, next, lives, names } = context(t);
     const handle = await bench.start(launch);
     rmSync(bench.options.roots.runtime, { recursive: true });
     must(await next().clearManagers(null));
@@ -193,7 +193,7 @@ describe('what is left in a manager', GROUPS, () => {
 
 describe('a ticket that is lost', GROUPS, () => {
   test('I1: the end of an activation is still that of its further processes', LIMIT, async (t) => {
-    const { manager, bench, launch, next, names } = site(t);
+    const { manager, bench, launch, next, names } = context(t);
     const handle = await bench.start(launch);
     const activation = must(await bench.driver.activation(handle.activation));
     must(await bench.driver.join({ target: 'game', activation, release: RELEASE, launch, state: null, name: 'w' }));
@@ -204,7 +204,7 @@ describe('a ticket that is lost', GROUPS, () => {
   });
 
   test('I10: a program that has overwritten its environment is not called absent', LIMIT, async (t) => {
-    const { manager, bench, launch, next, kill } = site(t);
+    const { manager, bench, launch, next, kill } = context(t);
     manager.wrapper = ['/usr/bin/env', '-i'];
     const handle = await bench.start(launch);
     rmSync(bench.options.roots.runtime, { recursive: true });
@@ -216,14 +216,14 @@ describe('a ticket that is lost', GROUPS, () => {
 
 describe('what a manager runs', GROUPS, () => {
   test('a wrapper is waited out', LIMIT, async (t) => {
-    const { manager, bench, launch } = site(t);
+    const { manager, bench, launch } = context(t);
     manager.wrapper = ['/bin/sh', '-c', '/bin/sleep 0.1; exec "$@"', 'sh'];
     const handle = await bench.start(launch);
     assert.equal(readlinkSync(`/proc/${handle.identity.pid}/exe`), bench.file('sleep'));
   });
 
   test('in namespaces of its own it has an inner pid, and its entry is read there', AS_ROOT, async (t) => {
-    const { manager, bench } = site(t);
+    const { manager, bench } = context(t);
     const [entry, other] = [bench.file('polite.mjs'), bench.file('finishing.mjs')];
     const mount = `mount --bind ${other} ${entry} && exec "$@"`;
     manager.wrapper = ['/usr/bin/unshare', '--mount', '/bin/sh', '-c', mount, 'sh'];
@@ -249,7 +249,7 @@ describe('what a manager runs', GROUPS, () => {
   });
 
   test('a launcher waits for its grant, and is given only the paths that it needs', LIMIT, async (t) => {
-    const { manager, bench, launch, files } = site(t);
+    const { manager, bench, launch, files } = context(t);
     const handle = await bench.startGated(launch);
     assert.equal(mustSee(await bench.driver.observe(handle, RELEASE)).gate, 'waiting');
     assert.deepEqual(manager.units.get(handle.activation)?.start.paths, {
@@ -262,7 +262,7 @@ describe('what a manager runs', GROUPS, () => {
   });
 
   test('I1: a further process counts in the end of its activation, and is no stranger', LIMIT, async (t) => {
-    const { manager, bench, launch, kill } = site(t);
+    const { manager, bench, launch, kill } = context(t);
     const { driver } = bench;
     const handle = await bench.start(launch);
     const activation = must(await driver.activation(handle.activation));

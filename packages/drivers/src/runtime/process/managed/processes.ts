@@ -13,7 +13,7 @@ import { notStartable } from '../program-file.ts';
 import { stopGroup } from '../stop.ts';
 import { readProcess, recordProcess, type Ticket } from '../ticket.ts';
 import { isDeaf } from './deaf.ts';
-import { type IdentitySite, identifyManaged } from './identify.ts';
+import { type IdentityContext, identifyManaged } from './identify.ts';
 import { type ManagedNames, unreachable } from './names.ts';
 
 /** One process under a manager, the main one of an activation or a further one. */
@@ -31,14 +31,14 @@ const EXIT_LOOK_MS = 25;
 /** Starts, finds and stops processes through their managers, and proves each answer by /proc where it can. */
 export class ManagedProcesses {
   readonly names: ManagedNames;
-  readonly #site: IdentitySite & { readonly killMs: number };
+  readonly #context: IdentityContext & { readonly killMs: number };
   readonly #turns = new Turns();
   /** Names whose start this daemon waits for. Any other start without a record was cut off. */
   readonly #starting = new Set<string>();
 
-  constructor(names: ManagedNames, site: IdentitySite & { readonly killMs: number }) {
+  constructor(names: ManagedNames, context: IdentityContext & { readonly killMs: number }) {
     this.names = names;
-    this.#site = site;
+    this.#context = context;
   }
 
   /** `begin` takes the ticket. Before it nothing is written, so a manager that is away leaves no doubt behind. */
@@ -86,7 +86,7 @@ export class ManagedProcesses {
   /** The manager names the pid before and after it is read, so it was not recycled in between. */
   async #identify(one: Managed, named: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
     const { name, contract } = one;
-    const identity = await identifyManaged(named, one, this.#site);
+    const identity = await identifyManaged(named, one, this.#context);
     if (identity.kind !== 'seen') return identity;
     const state = await this.names.ask(name, contract);
     if (state.kind !== 'seen') return state;
@@ -98,10 +98,10 @@ export class ManagedProcesses {
   async find(one: Managed): Promise<Evidence<FoundProcess>> {
     const { name, contract, files, ticket } = one;
     if (this.#starting.has(name)) return unknown(`${contract.driver} is starting it`);
-    if (ticket.bootId !== this.#site.from.bootId) return absent;
+    if (ticket.bootId !== this.#context.from.bootId) return absent;
     const identity = readProcess(files);
     if (identity === null || identity === 'damaged') return this.#turns.take(name, () => this.#findUnrecorded(one));
-    const alive = vital(identity, this.#site.from);
+    const alive = vital(identity, this.#context.from);
     if (alive.kind !== 'absent') return alive.kind === 'seen' ? seen({ identity, main: 'alive' }) : alive;
     const directory = this.#directory(identity);
     const living = directory === null ? NO_HIERARCHY : populated(directory);
@@ -143,7 +143,7 @@ export class ManagedProcesses {
     graceMs: number,
     beforeRemoval?: () => Promise<unknown>,
   ): Promise<StopAnswer> {
-    const { from, timers, killMs } = this.#site;
+    const { from, timers, killMs } = this.#context;
     if (identity === null) return this.#remove(name);
     // Nothing outlives a boot, whatever the manager answers.
     if (identity.bootId !== from.bootId) return this.#remove(name).then(() => GONE);
@@ -151,7 +151,7 @@ export class ManagedProcesses {
     if (directory === null) return NO_HIERARCHY;
     // Where the daemon may not signal the processes, the manager ends them.
     const waitMs = isDeaf(identity.pid, directory) ? 0 : graceMs;
-    const stopped = await stopGroup(directory, waitMs, this.#site).catch(() => null);
+    const stopped = await stopGroup(directory, waitMs, this.#context).catch(() => null);
     await beforeRemoval?.();
     const removed = await this.#remove(name);
     if (removed.kind !== 'gone') return removed;
@@ -163,7 +163,7 @@ export class ManagedProcesses {
   async #remove(name: string): Promise<StopAnswer> {
     const contract = this.names.read(name)?.contract;
     if (contract === undefined) return GONE;
-    const { from } = this.#site;
+    const { from } = this.#context;
     const state = await this.names.ask(name, contract);
     // A run that somebody started by hand may stand in another group.
     const run =
@@ -178,13 +178,13 @@ export class ManagedProcesses {
     for (let left = EXIT_LOOKS; left > 0 && this.names.exit(name) === null; left -= 1) {
       const state = await this.names.ask(name, contract);
       if (state.kind !== 'seen' || state.value.kind === 'ended') break;
-      await pause(this.#site.timers, EXIT_LOOK_MS);
+      await pause(this.#context.timers, EXIT_LOOK_MS);
     }
     return this.names.exit(name);
   }
 
   #directory({ controlGroup }: ProcessIdentity): string | null {
-    const { unified } = this.#site;
+    const { unified } = this.#context;
     return unified === null || controlGroup === null ? null : join(unified.mount, controlGroup);
   }
 }

@@ -6,7 +6,7 @@ import { orderLauncher } from '../gate/launcher-birth.ts';
 import { whenGateStateKnown } from '../gate/open-gate.ts';
 import { executed } from '../launched.ts';
 import { offerOutputFor } from '../output.ts';
-import { earlierStart, handleOf, runsAs, type StartSite, spent, ticketFor } from '../start.ts';
+import { earlierStart, handleOf, runsAs, type StartContext, spent, ticketFor } from '../start.ts';
 import { readTicket, takeTicket } from '../ticket.ts';
 import { bindsFor } from '../writable/binds.ts';
 import { pathsOf } from './paths.ts';
@@ -17,7 +17,7 @@ export async function startManaged(
   request: StartRequest,
   contract: ManagerContract,
   processes: ManagedProcesses,
-  { files, machine, options, digests }: Omit<StartSite, 'onExit'>,
+  { files, machine, options, digests }: Omit<StartContext, 'onExit'>,
 ): Promise<Outcome<ProcessHandle>> {
   const { activation: name } = request.activation;
   const taken = readTicket(files);

@@ -19,7 +19,7 @@ import { type ManagedName, ManagedNames } from './names.ts';
 import { ManagedProcesses } from './processes.ts';
 import { startManaged } from './start.ts';
 
-export interface ManagedSite {
+export interface ManagedContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly digests: FileDigests;
@@ -34,12 +34,12 @@ export class ManagedSupervisor {
   readonly joins: ManagedJoins;
   readonly disagreements: Disagreements;
   readonly #names: ManagedNames;
-  readonly #site: ManagedSite;
+  readonly #context: ManagedContext;
 
-  constructor(managers: Managers, site: ManagedSite) {
-    const { machine, options, killMs, onHint } = site;
+  constructor(managers: Managers, context: ManagedContext) {
+    const { machine, options, killMs, onHint } = context;
     const unified = machine.hierarchies.find(({ name }) => name === 'unified') ?? null;
-    this.#site = site;
+    this.#context = context;
     this.#names = new ManagedNames(managers, onHint);
     this.processes = new ManagedProcesses(this.#names, { from: machine.from, unified, timers: options.timers, killMs });
     this.joins = new ManagedJoins(this.processes, options);
@@ -48,7 +48,7 @@ export class ManagedSupervisor {
 
   start(request: StartRequest, contract: ManagerContract): Promise<Outcome<ProcessHandle>> {
     const files = this.#files(request.activation.activation);
-    return startManaged(request, contract, this.processes, { ...this.#site, files });
+    return startManaged(request, contract, this.processes, { ...this.#context, files });
   }
 
   async find(ticket: Ticket, contract: ManagerContract): Promise<Evidence<FoundProcess>> {
@@ -99,7 +99,7 @@ export class ManagedSupervisor {
   }
 
   async lastExit(ticket: Ticket, contract: ManagerContract): Promise<Exit | null> {
-    const hasEnded = statusOf(ticket, this.#files(ticket.activation), this.#site.machine.from) !== 'running';
+    const hasEnded = statusOf(ticket, this.#files(ticket.activation), this.#context.machine.from) !== 'running';
     return hasEnded ? this.processes.exit(ticket.activation, contract) : null;
   }
 
@@ -150,18 +150,18 @@ export class ManagedSupervisor {
 
   /** A program may outlive its runtime directory, and then it still serves. */
   async #isOver({ activation, bootId }: ManagedName): Promise<boolean> {
-    const { from } = this.#site.machine;
+    const { from } = this.#context.machine;
     if (bootId !== from.bootId) return true;
     const { ticket, gone } = this.#files(activation);
     return !existsSync(ticket) && (existsSync(gone) || (await carriersOf(activation, from)).length === 0);
   }
 
   async #namesOf(activation: string): Promise<readonly ManagedName[]> {
-    const { bootId } = this.#site.machine.from;
+    const { bootId } = this.#context.machine.from;
     return (await this.#names.all()).filter((one) => one.activation === activation && one.bootId === bootId);
   }
 
   #files(activation: string) {
-    return processFiles(this.#site.options.roots.runtime, activation);
+    return processFiles(this.#context.options.roots.runtime, activation);
   }
 }

@@ -1,15 +1,18 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import { companionLaunch } from '@idunn/release';
-import { type LaunchSite, launchWords } from '../../activations/launch-words.ts';
+import { type LaunchInput, launchWords } from '../../activations/launch-words.ts';
 import { executedWords } from '../program-file.ts';
 import type { RehearsalOrders } from './result.ts';
 
 /** The companions that a rehearsal starts. `before` are the words that set user and limits. */
-export function companionWords(site: LaunchSite, before: readonly string[]): Outcome<RehearsalOrders['companions']> {
+export function companionWords(
+  context: LaunchInput,
+  before: readonly string[],
+): Outcome<RehearsalOrders['companions']> {
   const all: RehearsalOrders['companions'][number][] = [];
-  for (const companion of site.launch.companions ?? []) {
+  for (const companion of context.launch.companions ?? []) {
     if (!companion.rehearsed) continue;
-    const words = launchWords({ ...site, launch: companionLaunch(site.launch, companion) });
+    const words = launchWords({ ...context, launch: companionLaunch(context.launch, companion) });
     if (!words.ok) return words;
     const argv = executedWords(words.value.argv, words.value.environment['PATH']);
     if (!argv.ok) return argv;

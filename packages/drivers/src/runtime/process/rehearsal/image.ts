@@ -16,7 +16,7 @@ import type { StagedRehearsal } from './stage.ts';
 /** How long the container may take to begin and to end, in milliseconds. */
 const CONTAINER_MS = 60_000;
 
-interface ImageRehearsalSite {
+interface ImageRehearsalContext {
   readonly place: RehearsalPaths;
   readonly options: ProcessDriverOptions;
   readonly logs: LogKeeper;
@@ -28,7 +28,7 @@ interface ImageRehearsalSite {
 export async function rehearseImage(
   request: StartRequest,
   looking: StagedRehearsal['looking'],
-  { place, options, logs, signal, network }: ImageRehearsalSite,
+  { place, options, logs, signal, network }: ImageRehearsalContext,
 ): Promise<Outcome<string>> {
   const { files } = place;
   const contract = request.launch.manager;

@@ -34,7 +34,7 @@ const KILL_MS = 5_000;
 /** Last lines of the program's log in a refusal. */
 const LAST_LINES = 20;
 
-export interface RehearsalSite {
+export interface RehearsalContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly ports: () => Ports;
@@ -43,19 +43,19 @@ export interface RehearsalSite {
 /** Runs programs on copies of their state, and leaves nothing of it. */
 export class Rehearsals {
   readonly logs: LogKeeper;
-  readonly #site: RehearsalSite;
+  readonly #context: RehearsalContext;
   readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
   readonly #places: RehearsalDirectories;
   /** Ids of this daemon's own; any other place was left by one that died. */
   readonly #running = new Set<string>();
   readonly #findSandbox: FindSandbox;
 
-  constructor(site: RehearsalSite, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
-    this.#site = site;
-    this.logs = new LogKeeper(site.options.timers, site.options.logLookMs);
+  constructor(context: RehearsalContext, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
+    this.#context = context;
+    this.logs = new LogKeeper(context.options.timers, context.options.logLookMs);
     this.#rehearsal = rehearsal;
     this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
-    this.#places = new RehearsalDirectories(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
+    this.#places = new RehearsalDirectories(rehearsal.directory, context.options.roots.runtime, rehearsal.copies);
   }
 
   async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
@@ -94,11 +94,11 @@ export class Rehearsals {
     if (sandbox.ok && sandbox.value !== null && !existsSync(request.state.root)) {
       return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
     }
-    const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
+    const secrets = await gatherSecrets(request.launch.secrets, this.#context.options);
     if (!secrets.ok) return secrets;
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
-    const { timers } = this.#site.options;
+    const { timers } = this.#context.options;
     const state = { ...request.state, root: request.copyOf ?? request.state.root };
     const wanted = { state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
     const copied = await makeCopy(wanted, place.copy, { activation: place.id, timers, signal });
@@ -128,7 +128,7 @@ export class Rehearsals {
     secrets: readonly SecretValue[],
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
-    const { options, machine, ports } = this.#site;
+    const { options, machine, ports } = this.#context;
     const port = await ports().promise(place.id, request.launch.endpoint, []);
     if (!port.ok) return port;
     const staged = await stage({
@@ -151,8 +151,8 @@ export class Rehearsals {
     if (!start.ok) return start;
     if (launch.launch.program.kind === 'image') {
       const { rehearseImage } = await import('./image.ts');
-      const site = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
-      const ended = await rehearseImage(start.value, staged.value.looking, site);
+      const context = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
+      const ended = await rehearseImage(start.value, staged.value.looking, context);
       if (signal.aborted) return failed(request, WITHDRAWN);
       return ended.ok ? this.#verdict(request, { ...place, result: ended.value }, view) : ended;
     }
@@ -178,7 +178,7 @@ export class Rehearsals {
   async #verdict(request: RehearsalRequest, place: RehearsalPaths, view: ProgramView): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(place.result);
     if (result?.passed === true && result.databases.length === 0) return ok('passed');
-    if (result?.passed !== true) await closeOutput(place.files, this.#site.options.timers);
+    if (result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const clean = (text: string): string =>
@@ -196,7 +196,7 @@ export class Rehearsals {
       ...(warnings.length > 0 && { warnings: warnings.join('\n') }),
     };
     const why = failure(request, probe?.said ?? 'it ended without a verdict', detail);
-    const { logs } = this.#site.options.roots;
+    const { logs } = this.#context.options.roots;
     const text = await wholeLog(place.log, redactor);
     return refused(
       await withKeptLog(withDatabaseHint(why, text), { logs, target: request.target, part: 'rehearsal', text }),
@@ -205,7 +205,7 @@ export class Rehearsals {
 
   /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
   async #end(place: RehearsalPaths): Promise<string | null> {
-    const { options, machine, ports } = this.#site;
+    const { options, machine, ports } = this.#context;
     const { from } = machine;
     const { killMs = KILL_MS, timers, fleet } = options;
     const { id, files } = place;
@@ -216,8 +216,8 @@ export class Rehearsals {
     const found = await findProcess({ activation: id, files, from, unified, expectedGroup: group });
     if (found.kind === 'seen') {
       const handle = handleOf('rehearsal', id, found.value.identity, files);
-      const site = { from, timers, unified, fifo: files.alive, singleProcess: false, killMs };
-      const stopped = await stopTree(handle, 0, site);
+      const context = { from, timers, unified, fifo: files.alive, singleProcess: false, killMs };
+      const stopped = await stopTree(handle, 0, context);
       if (stopped.kind === 'unknown') return `rehearsal ${id} cannot be ended: ${stopped.because}`;
     }
     const { left } = await endAll(await carriersOf(id, from), { from, timers, killMs });

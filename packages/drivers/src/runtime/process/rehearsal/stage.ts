@@ -61,13 +61,13 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     sandbox === null && launch.program.kind !== 'image' ? { ...request.state, root: place.copy } : request.state;
   const { artifactFile } = staging;
   const runs = chooseUser(launch, request.state, []);
-  const site = { launch, state, activation, activationDirectory: place.files.directory, artifactFile, runs };
-  const passable = await openWay(site, runs);
+  const context = { launch, state, activation, activationDirectory: place.files.directory, artifactFile, runs };
+  const passable = await openWay(context, runs);
   if (!passable.ok) return passable;
-  const probe = probeWords(health, site);
+  const probe = probeWords(health, context);
   if (!probe.ok) return probe;
   if (probe.value === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
-  const companions = companionWords(site, [...userWords(runs), ...wrapper.value]);
+  const companions = companionWords(context, [...userWords(runs), ...wrapper.value]);
   if (!companions.ok) return companions;
   await furnish(place, secrets, runs);
   const view = await prepareView({ release, launch, state, activation, copy: place.copy }, runs, staging.options);

@@ -11,7 +11,7 @@ import { follow, type Release } from './release.ts';
 /** For each site. Its clients are proxies, whose idle connections end sooner than these. */
 const LIMITS = { connections: 8_192, headMs: 10_000, requestMs: 30_000, idleMs: 300_000 } as const;
 
-export interface SiteMeans {
+export interface SiteDeps {
   readonly activation: string;
   readonly clock: Clock;
   readonly log: (line: string) => void;
@@ -20,7 +20,7 @@ export interface SiteMeans {
 /** One link, served on a port of loopback. */
 export class SiteListener {
   readonly port: Promise<number>;
-  readonly #means: SiteMeans;
+  readonly #deps: SiteDeps;
   readonly #server;
   #link: string;
   #release: () => Release;
@@ -29,15 +29,15 @@ export class SiteListener {
   #open = 0;
   #wasAsked = false;
 
-  constructor(link: string, means: SiteMeans) {
-    this.#means = means;
+  constructor(link: string, deps: SiteDeps) {
+    this.#deps = deps;
     this.#link = link;
     this.#release = follow(link);
     const times = { headersTimeout: LIMITS.headMs, requestTimeout: LIMITS.requestMs, keepAliveTimeout: LIMITS.idleMs };
     this.#server = createServer(times, (request, response) => this.#take(request, response));
     this.#server.maxConnections = LIMITS.connections;
     this.#server.timeout = LIMITS.idleMs;
-    this.#server.on('error', (error) => means.log(error.message)).listen(0, '127.0.0.1');
+    this.#server.on('error', (error) => deps.log(error.message)).listen(0, '127.0.0.1');
     this.port = once(this.#server, 'listening').then(() => (this.#server.address() as AddressInfo).port);
   }
 
@@ -59,7 +59,7 @@ export class SiteListener {
   }
 
   #take(request: IncomingMessage, response: ServerResponse): void {
-    const { activation, clock, log } = this.#means;
+    const { activation, clock, log } = this.#deps;
     const { method, url = '', headers } = request;
     this.#wasAsked = true;
     this.#open += 1;
