@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import type { Fleet, Ran } from '../tests/e2e/lib/fleet.ts';
-import { addTeller, digestOf, type EventPublisher, freshValue, piped, spareOf } from '../tests/e2e/lib/secrets.ts';
+import { addTeller, digestOf, freshValue, piped, spareOf, type Teller } from '../tests/e2e/lib/secrets.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { Hunt } from './lib/hunt.ts';
 import { claim, type Proof } from './lib/proof.ts';
@@ -51,7 +51,7 @@ export const proof: Proof = {
 /** The life of the teller's secrets, searched at each stage. */
 class Life {
   readonly #fleet: Fleet;
-  readonly #teller: EventPublisher;
+  readonly #teller: Teller;
   readonly #hunt: Hunt;
   readonly #now = { variable: '', command: '', slot: '', directory: '' };
   /** Values that were replaced. */
@@ -62,7 +62,7 @@ class Life {
   redactions = 0;
   belonging = 0;
 
-  constructor(fleet: Fleet, teller: EventPublisher, hunt: Hunt) {
+  constructor(fleet: Fleet, teller: Teller, hunt: Hunt) {
     this.#fleet = fleet;
     this.#teller = teller;
     this.#hunt = hunt;

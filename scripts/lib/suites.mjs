@@ -179,6 +179,6 @@ export const SUITES = [
 export const EXCLUSIVE = {
   'the ports that init picks':
     /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides))|^packages\/cli\/src\/init\//,
-  'the control groups of sandboxed steps': /^packages\/drivers\/src\/(?:bubblewrap|runner)\//,
+  'the control groups of sandboxed steps': /^packages\/drivers\/src\/build\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,
 };

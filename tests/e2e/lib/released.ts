@@ -38,7 +38,7 @@ export function releasedRouter(parent: string): readonly [string, ...string[]] {
   for (const name of ['zod', 'canonicalize']) {
     symlinkSync(join(ROOT, 'node_modules', name), join(directory, 'node_modules', name));
   }
-  return [process.execPath, '--conditions=source', join(directory, 'packages/drivers/src/traffic/router/main.ts')];
+  return [process.execPath, '--conditions=source', join(directory, 'packages/drivers/src/router/main.ts')];
 }
 
 /** Builds the whole release over this checkout's dependencies, once; answers its directory. */

@@ -70,7 +70,7 @@ export const freshValue = (): string => `v${randomBytes(18).toString('hex')}`;
 export type Told = { readonly pid: number } & Readonly<Record<'variable' | 'command' | 'slot' | 'directory', string>>;
 
 /** The target `teller`: an unmodified program that takes secrets in every way, and prints them all. */
-export interface EventPublisher {
+export interface Teller {
   /** The operator's own files: the secret `api-key`, and what the vault's command prints. */
   readonly sources: { readonly file: string; readonly vault: string };
   readonly binding: string;
@@ -81,7 +81,7 @@ export interface EventPublisher {
 }
 
 /** A gated one has state and is rehearsed; an overlapping one is probed by a command. */
-export async function addTeller(fleet: Fleet, start: 'gated' | 'overlapping'): Promise<EventPublisher> {
+export async function addTeller(fleet: Fleet, start: 'gated' | 'overlapping'): Promise<Teller> {
   const gated = (text: string): string => (start === 'gated' ? text : '');
   const port = Number(new URL(fleet.url).port) + 18;
   const own = join(fleet.work, 'operator');
