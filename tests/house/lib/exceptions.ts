@@ -118,7 +118,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/backup/new-rows.ts`, rule: 'write', because: 'makes the stores that a backup lacks' },
   { path: `${drivers}/state/backup/restore.ts`, rule: 'write', because: 'brings a backup to the disk of its state' },
   { path: `${drivers}/state/migration/grant-store.ts`, rule: 'write', because: 'records what became of a grant' },
-  { path: `${drivers}/state/migration/programs.ts`, rule: 'write', because: 'writes into the log of a migration' },
+  {
+    path: `${drivers}/runtime/process/tasks/migration-programs.ts`,
+    rule: 'write',
+    because: 'writes into the log of a migration',
+  },
   { path: `${drivers}/state/sqlite-lease/exchange.ts`, rule: 'write', because: 'exchanges the stores of a state' },
   { path: `${daemon}/backups/keeper.ts`, rule: 'write', because: 'deletes old scheduled backups' },
   { path: `${daemon}/backups/settings.ts`, rule: 'write', because: 'makes the default directory of backups' },

@@ -1,8 +1,8 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
+import type { MigrationPrograms } from '../../runtime/process/tasks/migration-programs.ts';
 import type { BackupDriver } from '../backup/driver.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
-import type { MigrationPrograms } from './programs.ts';
 
 /** What rehearsing a change and making it both need. */
 export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {

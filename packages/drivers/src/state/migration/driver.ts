@@ -2,6 +2,12 @@ import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
+import {
+  MigrationPrograms,
+  type ProgramDeps,
+  type ProgramsEnd,
+} from '../../runtime/process/tasks/migration-programs.ts';
+import { programStepsOf } from '../../runtime/process/tasks/words.ts';
 import { messageOf } from '../../system/errors.ts';
 import { Turns } from '../../system/turns.ts';
 import { chooseUser } from '../../system/user/choose.ts';
@@ -11,10 +17,8 @@ import { stateOf } from '../backup/restore.ts';
 import { backUpFor } from './backup.ts';
 import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
-import { MigrationPrograms, type ProgramDeps, type ProgramsEnd } from './programs.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
-import { programStepsOf } from './words.ts';
 
 export interface MigrationDriverOptions extends ProgramDeps, Omit<MigrationDeps, 'programs' | 'clock' | 'logs'> {
   /** The commit that served last. */

@@ -2,9 +2,9 @@ import type { StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { companionLaunch, type LaunchContract, type SealedRelease, sealedProgram } from '@idunn/release';
-import type { LaunchInput, LaunchWords } from '../../runtime/activations/launch-words.ts';
-import type { FileDigests } from '../../runtime/process/file-digests.ts';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf } from '../../../system/errors.ts';
+import type { LaunchInput, LaunchWords } from '../../activations/launch-words.ts';
+import type { FileDigests } from '../file-digests.ts';
 
 /** One migration that has a program: the service's launch contract, with that program in it. */
 export interface MigrationStep {

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { READ_ONLY_MACHINE } from '../../runtime/process/rehearsal/sandbox.ts';
-import { type View, viewWords } from '../../runtime/process/writable/mounts.ts';
+import { READ_ONLY_MACHINE } from '../rehearsal/sandbox.ts';
+import { type View, viewWords } from '../writable/mounts.ts';
 
 /** What a migration sees. All paths are absolute. */
 export interface MigrationSight {
