@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cycleFaults, importFaults, manifestFaults, ROOMS } from './lib/imports.ts';
+import { cycleFaults, groupCycleFaults, importFaults, manifestFaults, ROOMS } from './lib/imports.ts';
 import { linesOf, readRepository } from './lib/repository.ts';
 
 const repository = readRepository();
@@ -11,6 +11,10 @@ test('every import is one that the house allows', () => {
 
 test('packages, and the files of each package, import in no circle', () => {
   assert.deepEqual(linesOf(cycleFaults(repository)), []);
+});
+
+test('the groups of the drivers import in no cycle', () => {
+  assert.deepEqual(linesOf(groupCycleFaults(repository)), []);
 });
 
 test('each manifest names exactly what its package imports', () => {

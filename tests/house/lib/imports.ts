@@ -180,6 +180,21 @@ export function cycleFaults(repository: Repository): readonly Fault[] {
   ];
 }
 
+/** Cycles between the top folders of `packages/drivers/src`, such as `runtime` and `state`. */
+export function groupCycleFaults(repository: Repository): readonly Fault[] {
+  const groupOf = (path: string): string | undefined => /^packages\/drivers\/src\/([^/]+)\//.exec(path)?.[1];
+  const graph = new Map<string, Set<string>>();
+  for (const { path, role, imports } of repository.files.values()) {
+    const group = groupOf(path);
+    if (group === undefined || role !== 'product') continue;
+    for (const { specifier } of imports.filter((one) => one.specifier.startsWith('.'))) {
+      const other = groupOf(resolveRelative(path, specifier));
+      if (other !== undefined && other !== group) graph.set(group, (graph.get(group) ?? new Set<string>()).add(other));
+    }
+  }
+  return cyclesOf(graph).map((cycle) => ({ rule: 'cycle', where: 'packages/drivers/src', what: cycle.join(' → ') }));
+}
+
 /** One circle for each edge that closes one in a depth-first walk. */
 function cyclesOf(graph: ReadonlyMap<string, ReadonlySet<string>>): readonly (readonly string[])[] {
   const done = new Set<string>();

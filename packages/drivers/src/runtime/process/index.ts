@@ -3,3 +3,4 @@ export { createProcessDriver, type ProcessDriver } from './driver.ts';
 export { fencingJoined } from './join/fence.ts';
 export type { ProcessDriverOptions } from './options.ts';
 export { createSandboxFinder, type FindSandbox } from './rehearsal/sandbox.ts';
+export { createMigrationDriver } from './tasks/migration-driver.ts';

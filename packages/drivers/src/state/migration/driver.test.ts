@@ -11,13 +11,13 @@ import { digestBytes, ok, refusal, refused, systemTimers } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
 import { createSandboxFinder, type FindSandbox } from '../../runtime/process/rehearsal/sandbox.ts';
 import { http, RehearsalBench } from '../../runtime/process/rehearsal/testing/rehearsal-bench.ts';
+import { createMigrationDriver } from '../../runtime/process/tasks/migration-driver.ts';
 import { codeOf, GROUPS, must, RELEASE } from '../../runtime/process/testing/bench.ts';
 import { findBubblewrap } from '../../system/sandbox/find.ts';
 import { listBackups } from '../backup/directory.ts';
 import { createBackupDriver } from '../backup/driver.ts';
 import { asProgram, PECULIAR } from '../copy/testing/databases.ts';
 import { createSqliteLease } from '../sqlite-lease/driver.ts';
-import { createMigrationDriver } from './driver.ts';
 
 const SQL = `import { DatabaseSync } from 'node:sqlite';
   const database = new DatabaseSync(process.argv[2]);\n`;

@@ -1,16 +1,7 @@
-import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { logPathIn } from '../../runtime/activations/log-names.ts';
-import {
-  MigrationPrograms,
-  type ProgramDeps,
-  type ProgramsEnd,
-} from '../../runtime/process/tasks/migration-programs.ts';
-import { programStepsOf } from '../../runtime/process/tasks/words.ts';
 import { messageOf } from '../../system/errors.ts';
 import { Turns } from '../../system/turns.ts';
-import { chooseUser } from '../../system/user/choose.ts';
 import { closeState, openState } from '../../system/user/door.ts';
 import { type BackupFile, backupAt } from '../backup/directory.ts';
 import { stateOf } from '../backup/restore.ts';
@@ -19,18 +10,19 @@ import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
+import { programStepsOf, type TasksEnd } from './tasks.ts';
 
-export interface MigrationDriverOptions extends ProgramDeps, Omit<MigrationDeps, 'programs' | 'clock' | 'logs'> {
+export interface MigrationDriverOptions extends MigrationDeps {
+  /** A private directory on a disk, for the grants. */
+  readonly directory: string;
   /** The commit that served last. */
   readonly revisionOf: (target: string) => Promise<string | null>;
   readonly onBackup: (backup: BackupFile) => void;
 }
 
-/** Makes the driver, which first ends the migrations that a dead daemon has left. */
-export const createMigrationDriver = (options: MigrationDriverOptions): MigrationPort => new Migrations(options);
-
-class Migrations implements MigrationPort {
-  readonly #deps: MigrationDriverOptions & MigrationDeps;
+/** Backs up and migrates states. It first ends the migrations that an earlier daemon left. */
+export class Migrations implements MigrationPort {
+  readonly #deps: MigrationDriverOptions;
   readonly #book: GrantStore;
   readonly #swept: Promise<unknown>;
   readonly #turns = new Turns();
@@ -38,10 +30,9 @@ class Migrations implements MigrationPort {
   readonly #busy = new Map<string, AbortController>();
 
   constructor(options: MigrationDriverOptions) {
-    const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
-    this.#deps = { ...options, programs, clock: options.options.clock, logs: options.options.roots.logs };
+    this.#deps = options;
     this.#book = new GrantStore(options.directory);
-    this.#swept = programs.sweep().catch(() => {});
+    this.#swept = options.programs.sweep().catch(() => {});
   }
 
   rehearse: MigrationPort['rehearse'] = (change, signal) =>
@@ -98,7 +89,9 @@ class Migrations implements MigrationPort {
     const { programs, lease, backup, clock } = this.#deps;
     const { id, plan, epoch } = grant;
     const state = stateOf(plan);
-    const runs = chooseUser(plan.launch, state, []);
+    const user = await programs.userOf(plan);
+    if (!user.ok) return user;
+    const runs = user.value;
     const context = backup.scratch.siteOf(id, signal);
     const beganMs = clock.monotonicMs();
     const run = { id, change: grant, log: this.#logOf(grant) };
@@ -109,19 +102,19 @@ class Migrations implements MigrationPort {
       return steps.ok ? isVoid(why ?? '') : steps;
     }
     await this.#book.write(grant, { status: 'spent' });
-    const failed = (detail: string): ProgramsEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
-    const warned = (end: ProgramsEnd, after: readonly string[] = []) => {
+    const failed = (detail: string): TasksEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const warned = (end: TasksEnd, after: readonly string[] = []) => {
       const warnings = [...new Set([...before, ...after])];
       return { ...end, ...(warnings.length > 0 && { warnings }) };
     };
-    const migrate = async (): Promise<ProgramsEnd> => {
+    const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
-      if (steps.value.length === 0) return warned(await programs.run(run, [], signal));
+      if (steps.value.count === 0) return warned(await steps.value.run(signal));
       // A migration may need its database for itself, as to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
-      const account = await programs.run(run, steps.value, signal);
+      const account = await steps.value.run(signal);
       if (account.outcome !== 'succeeded') return account;
       const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, context);
       if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
@@ -131,7 +124,7 @@ class Migrations implements MigrationPort {
     return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });
   }
 
-  /** Of a grant that is spent. */
+  /** How the run of a spent grant ended. */
   async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
     const { end } = this.#book.read(grant);
     if (end !== null) return ok(end);
@@ -150,11 +143,11 @@ class Migrations implements MigrationPort {
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
     if (!aside.ok) return aside;
     const state = stateOf(grant.plan);
-    const runs = chooseUser(grant.plan.launch, state, []);
+    const user = await programs.userOf(grant.plan);
     // Ends the release: a candidate with a user of its own reads a database only while somebody has it open.
     await lease.prepare(state);
     // A state that cannot be closed now is closed before the next start.
-    if (runs !== null) await closeState(state, runs);
+    if (user.ok && user.value !== null) await closeState(state, user.value);
     const detail = `the old stores are in ${aside.value}`;
     const end = aside.value === null ? known : { ...known, outcome: 'succeeded' as const, detail };
     await this.#book.write(grant, { end });
@@ -168,7 +161,7 @@ class Migrations implements MigrationPort {
   }
 
   #logOf({ id, plan }: MigrationGrant): string {
-    return logPathIn(this.#deps.options.roots.logs, plan.target, id, 'migration');
+    return this.#deps.programs.logOf(plan.target, id);
   }
 
   #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {

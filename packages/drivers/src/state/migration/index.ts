@@ -1,2 +1,1 @@
-export { createMigrationDriver } from './driver.ts';
 export { grantFile } from './grant-store.ts';

@@ -3,11 +3,8 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { withKeptLog } from '../../runtime/logs/failure-log.ts';
-import { withDatabaseHint } from '../../runtime/process/rehearsal/outside-stores.ts';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory } from '../../system/files.ts';
-import { chooseUser } from '../../system/user/choose.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
 import { stateOf } from '../backup/restore.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
@@ -74,7 +71,7 @@ export async function rehearseChange(
 }
 
 async function onCopy(
-  { programs, backup: { scratch }, lease, logs }: MigrationDeps,
+  { programs, backup: { scratch }, lease }: MigrationDeps,
   run: {
     readonly id: string;
     readonly change: StateChange;
@@ -93,18 +90,19 @@ async function onCopy(
     const { target, transition } = plan;
     const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};
     const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${target}, ${because}`, more);
-    const text = signal.aborted ? '' : await programs.output(run);
-    return refused(await withKeptLog(withDatabaseHint(why, text), { logs, target, part: 'rehearsal', text }));
+    return refused(signal.aborted ? why : await programs.withOutput(why, run));
   };
   const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
   if (!rows.ok) return rows;
-  const runs = chooseUser(plan.launch, state, []);
+  const user = await programs.userOf(plan);
+  if (!user.ok) return user;
+  const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);
   await letPass(scratch.pathOf(id));
   try {
     const steps = await timed(() => programs.prepare(run));
-    if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
-    const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
+    if (!steps.ok || steps.value.count === 0) return steps.ok ? ok('migrated') : steps;
+    const { outcome, detail } = await timed(() => steps.value.run(signal));
     if (outcome !== 'succeeded') return await failed(detail);
     const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context));
     return 'broken' in found

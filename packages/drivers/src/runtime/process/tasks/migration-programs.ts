@@ -1,27 +1,36 @@
 import { appendFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { MigrationEnd, StateChange } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { ReleasePort } from '@idunn/release';
+import type { Plan, ReleasePort } from '@idunn/release';
 import { stateOf } from '../../../state/backup/restore.ts';
+import {
+  type MigrationStep,
+  type MigrationTasks,
+  type PreparedTasks,
+  programStepsOf,
+  type TaskRun,
+  type TasksEnd,
+} from '../../../state/migration/tasks.ts';
 import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
 import { listeningPaths } from '../../../system/listener.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import { openWay } from '../../../system/user/way.ts';
-import { userWords } from '../../../system/user/words.ts';
+import { type RunsAs, userWords } from '../../../system/user/words.ts';
 import { type LaunchWords, launchWords } from '../../activations/launch-words.ts';
 import { LogKeeper, scrubLogs } from '../../activations/log-keeper.ts';
+import { logPathIn } from '../../activations/log-names.ts';
 import { Redactors } from '../../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../../activations/secrets.ts';
-import { firstLinesOf, linesOf, wholeLog } from '../../logs/failure-log.ts';
+import { firstLinesOf, linesOf, wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import { ALIVE_DESCRIPTOR, giveBirth } from '../launch.ts';
 import { executed } from '../launched.ts';
 import { closeOutput, openOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
+import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
 import type { FindSandbox } from '../rehearsal/sandbox.ts';
 import { clearGroups, groupOf, type ProcessContext, prepareGroups } from '../start.ts';
 import { stopGroup } from '../stop.ts';
@@ -29,7 +38,7 @@ import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { prepareView } from '../writable/view.ts';
 import { migrationSandbox } from './sandbox.ts';
-import { activationOf, checkSealed, type MigrationStep, programStepsOf } from './words.ts';
+import { activationOf, checkSealed } from './words.ts';
 
 const KILL_MS = 5_000;
 /** Last lines of the output in the account of a failure. */
@@ -44,27 +53,30 @@ export interface ProgramDeps extends ProcessContext, Pick<ReleasePort, 'installe
   readonly hidden: () => readonly string[];
 }
 
-export interface ProgramRun {
-  readonly id: string;
-  readonly change: StateChange;
-  readonly log: string;
-  /** In place of the state. */
-  readonly copy?: string;
-}
-
 type Ready = MigrationStep & { readonly words: LaunchWords; readonly around: readonly string[] };
-export type ProgramsEnd = Omit<MigrationEnd, 'tookMs'>;
 
 /** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
-export class MigrationPrograms {
+export class MigrationPrograms implements MigrationTasks {
   readonly #deps: ProgramDeps;
 
   constructor(deps: ProgramDeps) {
     this.#deps = deps;
   }
 
-  /** Starts nothing. Whatever it answers, `end` clears away what it has made. */
-  async prepare({ id, change, log, copy }: ProgramRun): Promise<Outcome<readonly Ready[]>> {
+  async userOf(plan: Plan): Promise<Outcome<RunsAs | null>> {
+    return ok(chooseUser(plan.launch, plan.state, []));
+  }
+
+  logOf(target: string, id: string): string {
+    return logPathIn(this.#deps.options.roots.logs, target, id, 'migration');
+  }
+
+  async prepare(run: TaskRun): Promise<Outcome<PreparedTasks>> {
+    const steps = await this.#prepare(run);
+    return steps.ok ? ok({ count: steps.value.length, run: (signal) => this.#run(run, steps.value, signal) }) : steps;
+  }
+
+  async #prepare({ id, change, log, copy }: TaskRun): Promise<Outcome<readonly Ready[]>> {
     const steps = programStepsOf(change);
     if (steps.length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
@@ -134,8 +146,7 @@ export class MigrationPrograms {
     return ok(ready);
   }
 
-  /** Stops at the first step that fails. Processes may be left until `end`. */
-  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<ProgramsEnd> {
+  async #run(run: TaskRun, steps: readonly Ready[], signal: AbortSignal): Promise<TasksEnd> {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
@@ -151,21 +162,25 @@ export class MigrationPrograms {
     return { outcome: 'succeeded', detail: steps.length === 0 ? 'the service migrates by itself' : 'exit code 0' };
   }
 
-  /** The begin and the end of the output, without secrets, to follow a sentence. */
-  async lastWords({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
-    const lines = linesOf(await this.output({ id, log })).filter((line) => !line.startsWith(OURS));
+  async lastWords({ id, log }: Pick<TaskRun, 'id' | 'log'>): Promise<string> {
+    const lines = linesOf(await this.#output({ id, log })).filter((line) => !line.startsWith(OURS));
     if (lines.length === 0) return '';
     const first = firstLinesOf(lines, LAST_LINES);
     const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
     return `; ${begin}its last lines:\n${quoted(lines.slice(-LAST_LINES))}`;
   }
 
-  /** Without secrets. */
-  async output({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
+  async withOutput(why: Refusal, run: TaskRun): Promise<Refusal> {
+    const [{ logs }, { target }] = [this.#deps.options.roots, run.change.plan];
+    const text = await this.#output(run);
+    return withKeptLog(withDatabaseHint(why, text), { logs, target, part: 'rehearsal', text });
+  }
+
+  /** The whole log, without secrets. */
+  async #output({ id, log }: Pick<TaskRun, 'id' | 'log'>): Promise<string> {
     return wholeLog(log, await this.#redactors().of(id));
   }
 
-  /** Sees every process of a run gone, then removes what it was given. Answers why not. */
   async end(id: string): Promise<string | null> {
     const { options, machine, directory } = this.#deps;
     const noted = readOwnIfThere(join(directory, id, 'run.json'));
@@ -184,13 +199,12 @@ export class MigrationPrograms {
     return null;
   }
 
-  /** Ends what a dead daemon has left. What outlives this is met again by its grant. */
   async sweep(): Promise<void> {
     for (const id of await namesIn(this.#deps.directory)) await this.end(id);
   }
 
   /** Answers how it failed. */
-  async #step({ id, log }: ProgramRun, step: Ready, signal: AbortSignal): Promise<string | null> {
+  async #step({ id, log }: TaskRun, step: Ready, signal: AbortSignal): Promise<string | null> {
     const { options, machine } = this.#deps;
     const { launch, words, timeoutMs } = step;
     const limited = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);

@@ -1,28 +1,10 @@
 import type { StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { companionLaunch, type LaunchContract, type SealedRelease, sealedProgram } from '@idunn/release';
+import { type SealedRelease, sealedProgram } from '@idunn/release';
 import { messageOf } from '../../../system/errors.ts';
 import type { LaunchInput, LaunchWords } from '../../activations/launch-words.ts';
 import type { FileDigests } from '../file-digests.ts';
-
-/** One migration that has a program: the service's launch contract, with that program in it. */
-export interface MigrationStep {
-  readonly name: string;
-  readonly launch: LaunchContract;
-  readonly timeoutMs: number;
-}
-
-export function programStepsOf({ plan, migrations }: StateChange): readonly MigrationStep[] {
-  return migrations.flatMap((place) => {
-    const migration = plan.transition?.migrations[place];
-    if (migration === undefined) throw new TypeError(`the plan has no migration ${place}`);
-    const { run, to, timeoutMs } = migration;
-    const standing = plan.transition?.releaseCommand === true ? 'the release command' : 'the migration';
-    const name = place === plan.transition?.everyRelease ? standing : `the migration to ${to}`;
-    return run === null ? [] : [{ name, launch: companionLaunch(plan.launch, run), timeoutMs }];
-  });
-}
 
 /** Fills slots only. The service's variables may name an endpoint, which a migration does not have. */
 export function activationOf({ plan: { target, launch }, release }: StateChange, id: string): Activation {

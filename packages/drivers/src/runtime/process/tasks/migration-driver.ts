@@ -1,0 +1,12 @@
+import { join } from 'node:path';
+import type { MigrationPort } from '@idunn/authority';
+import { type MigrationDriverOptions, Migrations } from '../../../state/migration/driver.ts';
+import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
+
+/** Creates the migration port, with this runtime to run its programs. */
+export function createMigrationDriver(
+  options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
+): MigrationPort {
+  const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
+  return new Migrations({ ...options, programs, clock: options.options.clock });
+}

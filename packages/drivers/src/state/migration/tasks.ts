@@ -1,0 +1,57 @@
+import type { MigrationEnd, StateChange } from '@idunn/authority';
+import type { Outcome, Refusal } from '@idunn/kernel';
+import { companionLaunch, type LaunchContract, type Plan } from '@idunn/release';
+import type { RunsAs } from '../../system/user/words.ts';
+
+/** How a migration runs programs. The runtime implements it. */
+export interface MigrationTasks {
+  /** The user that runs the plan's migrations; `null` for the daemon's own. */
+  userOf(plan: Plan): Promise<Outcome<RunsAs | null>>;
+  /** The log of a migration on the real state. */
+  logOf(target: string, id: string): string;
+  /** Starts nothing. Call `end` afterwards, also after a refusal. */
+  prepare(run: TaskRun): Promise<Outcome<PreparedTasks>>;
+  /** Proves that no process of the run is left, also one of an earlier daemon (I1). Returns why it cannot. */
+  end(id: string): Promise<string | null>;
+  /** Ends the runs that an earlier daemon left. If one survives, its grant calls `end` again. */
+  sweep(): Promise<void>;
+  /** The first and last lines of the output without secrets, to append to a sentence. */
+  lastWords(run: Pick<TaskRun, 'id' | 'log'>): Promise<string>;
+  /** Keeps the output of a failed rehearsal for `idunn logs`, and adds it to the refusal. */
+  withOutput(why: Refusal, run: TaskRun): Promise<Refusal>;
+}
+
+export interface TaskRun {
+  readonly id: string;
+  readonly change: StateChange;
+  readonly log: string;
+  /** A copy of the state, which the programs see in its place. */
+  readonly copy?: string;
+}
+
+export interface PreparedTasks {
+  /** The number of programs. */
+  readonly count: number;
+  /** Runs them in order, and stops at the first that fails. */
+  run(signal: AbortSignal): Promise<TasksEnd>;
+}
+
+export type TasksEnd = Omit<MigrationEnd, 'tookMs'>;
+
+/** One migration that has a program: the service's launch contract, with that program in it. */
+export interface MigrationStep {
+  readonly name: string;
+  readonly launch: LaunchContract;
+  readonly timeoutMs: number;
+}
+
+export function programStepsOf({ plan, migrations }: StateChange): readonly MigrationStep[] {
+  return migrations.flatMap((place) => {
+    const migration = plan.transition?.migrations[place];
+    if (migration === undefined) throw new TypeError(`the plan has no migration ${place}`);
+    const { run, to, timeoutMs } = migration;
+    const standing = plan.transition?.releaseCommand === true ? 'the release command' : 'the migration';
+    const name = place === plan.transition?.everyRelease ? standing : `the migration to ${to}`;
+    return run === null ? [] : [{ name, launch: companionLaunch(plan.launch, run), timeoutMs }];
+  });
+}
