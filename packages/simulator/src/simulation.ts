@@ -88,7 +88,7 @@ export class Simulation implements Struck {
   readonly #store: FakeStore;
   readonly #rival: Rival | null;
   readonly #home: StandInHome | null;
-  readonly #clients = new Map<string, Clients>();
+  readonly clients = new Map<string, Clients>();
   #life: Life | null = null;
   engine: EngineApi | null = null;
   /** How often the record store was asked for anything. */
@@ -125,7 +125,7 @@ export class Simulation implements Struck {
     };
     this.#store = fakeStore(RECORD_KINDS, hook, { encodesEvery: ENCODES_EVERY, from: scenario.seed });
     for (const [target, { routed, stores }] of Object.entries(scenario.shapes)) {
-      if (routed && stores > 0) this.#clients.set(target, new Clients(this.world, target));
+      if (routed && stores > 0) this.clients.set(target, new Clients(this.world, target));
     }
   }
 
@@ -184,7 +184,7 @@ export class Simulation implements Struck {
   async run(): Promise<Report> {
     schedule(this.#scenario, this, this.#operators);
     for (const order of this.#scenario.lives ?? []) this.time.after(order.atMs, () => this.#revoker.order(order));
-    for (const clients of this.#clients.values()) clients.begin();
+    for (const clients of this.clients.values()) clients.begin();
     this.begin();
     this.#rival?.begin();
     // Every fault of the scenario has its turn before the world is judged.
@@ -195,7 +195,7 @@ export class Simulation implements Struck {
       this.#rival?.answered !== false &&
       this.#home?.isIdle !== false;
     const ended = await this.time.run(isOver, RUN_LIMIT_MS);
-    for (const clients of this.#clients.values()) clients.stop();
+    for (const clients of this.clients.values()) clients.stop();
     await this.time.run(() => false, this.time.nowMs + 20_000);
     await this.#settle();
     // An engine may die over what it is asked again, and then says nothing any more of what is amiss.
@@ -206,7 +206,7 @@ export class Simulation implements Struck {
     return {
       violations: check({
         world: this.world,
-        clients: this.#clients,
+        clients: this.clients,
         ended,
         results,
         deploys: this.#scenario.deploys,
@@ -250,7 +250,7 @@ export class Simulation implements Struck {
       await this.pass(SETTLE_STEP_MS);
     }
     // A client that waits patiently asks again only a while after what it asks for is back.
-    const isAnswered = (): boolean => [...this.#clients.values()].every(({ unanswered }) => unanswered.size === 0);
+    const isAnswered = (): boolean => [...this.clients.values()].every(({ unanswered }) => unanswered.size === 0);
     let untilMs = this.time.nowMs + SETTLE_STEP_MS;
     while (!isAnswered() && this.time.nowMs < untilMs) {
       await this.time.run(isAnswered, untilMs);
@@ -305,7 +305,7 @@ export class Simulation implements Struck {
     const life = new Life(world, this.#fortune, (at) => this.#died(at));
     const local = fakePorts(world, life, {
       shapes: this.#scenario.shapes,
-      clients: this.#clients,
+      clients: this.clients,
       store: this.#counted(this.#store.open()),
       ids: { fresh: (prefix) => `${prefix}-${(this.#ids += 1)}` },
     });

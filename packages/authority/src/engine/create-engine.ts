@@ -200,6 +200,8 @@ export function createEngine(
   function machineChanged(machine: string, there: readonly { target: string }[], anew: boolean): void {
     for (const { target } of there) wakeActor(core, actorOf(target), anew);
     verdicts.look();
+    for (const { target } of anew ? there : []) routes.lookAt(actors.get(target));
+    if (anew) shunning.tellAgain();
     if (anew) unrecorded.heard(machine).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
   }
 

@@ -31,7 +31,6 @@ export class Subscriptions {
     const { ports, reader } = core;
     this.followMachine(ports.on(reader.options.machine));
     ports.home?.subscribe((target) => to.actors.get(target)?.dropReadings());
-    ports.route.subscribe?.((event) => this.#ofRoute(event));
   }
 
   follow(target: string): void {
@@ -46,6 +45,7 @@ export class Subscriptions {
   followMachine(machine: MachinePorts): void {
     if (this.machines.has(machine)) return;
     this.machines.add(machine);
+    machine.route.subscribe?.((event) => this.#ofRoute(machine, event));
     machine.workload.subscribe((event) => {
       if (this.#core.stopped) return;
       for (const actor of this.#to.replicas.actorsOf(event.target)) actor.dropReadings();
@@ -82,12 +82,13 @@ export class Subscriptions {
     }
   }
 
-  #ofRoute(event: RouteEvent): void {
+  #ofRoute(machine: MachinePorts, event: RouteEvent): void {
     if (this.#core.stopped) return;
     const isLinked = event.kind === 'link' && event.state === 'up';
     if (isLinked || event.kind === 'certificates' || event.kind === 'faults') this.#to.routes.look();
     if (isLinked) this.#to.shunning.tellAgain();
     for (const actor of this.#to.actors.values()) {
+      if (event.kind === 'link' && machineFor(this.#core.ports, actor.target) !== machine) continue;
       if (isLinked) actor.linked();
       else if (event.kind === 'link') actor.dropReadings();
       else if (event.kind === 'drained') actor.drained(event.incarnation);

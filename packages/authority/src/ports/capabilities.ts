@@ -27,12 +27,12 @@ export function capabilitiesFor(
   target: string,
   route: RouteContract | null = null,
 ): DriverCapabilities {
-  const { workload, jobs, release } = machineFor(ports, target);
+  const { workload, jobs, release, route: proxy } = machineFor(ports, target);
   return {
     ...DEFAULT_CAPABILITIES,
     ...workload.capabilities,
-    ...ports.route.capabilities,
-    ...(route === null ? {} : ports.route.capabilitiesOf?.(route)),
+    ...proxy.capabilities,
+    ...(route === null ? {} : proxy.capabilitiesOf?.(route)),
     runsCompanions: workload.startCompanion !== undefined,
     runsJobs: jobs !== undefined,
     checksReleases: release.check !== undefined,

@@ -29,6 +29,7 @@ export interface MachinePorts {
   readonly workload: WorkloadPort;
   readonly channel: ChannelPort;
   readonly lease: LeasePort;
+  readonly route: RoutePort;
   /** Without it, `idunn restore` is refused. */
   readonly restore?: RestorePort;
   /** Left out where the drivers keep nothing of a target once its activations are retired. */
@@ -61,7 +62,6 @@ export interface FleetPorts {
   readonly ids: Ids;
   /** Opened with `RECORD_KINDS`. */
   readonly store: RecordStore;
-  readonly route: RoutePort;
   readonly freeze: FreezePort;
   /** Looks at a provider outside the fleet once: why it is not healthy, or `null`. Without it, none is. */
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
@@ -92,7 +92,7 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
   // Named one by one, because a spread would lose the methods and getters of a class.
-  const { clock, timers, ids, store, route, freeze, home, probe, policies, trust, revocations, links = {} } = ports;
+  const { clock, timers, ids, store, freeze, home, probe, policies, trust, revocations, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
   return {
@@ -100,7 +100,6 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     timers,
     ids,
     store,
-    route,
     freeze,
     home,
     probe,

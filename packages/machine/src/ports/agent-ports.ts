@@ -1,4 +1,4 @@
-import type { ChannelPort, JobPort, LeasePort, WorkloadPort } from '@idunn/authority';
+import type { ChannelPort, JobPort, LeasePort, RoutePort, WorkloadPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { UpkeepPort } from './upkeep-port.ts';
@@ -18,5 +18,7 @@ export interface AgentPorts {
   readonly channel: ChannelPort;
   readonly lease: LeasePort;
   readonly jobs?: JobPort;
+  /** An agent on Windows has none. */
+  readonly route?: RoutePort;
   readonly upkeep: UpkeepPort;
 }

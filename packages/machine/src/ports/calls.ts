@@ -3,16 +3,18 @@ import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
+import { type CarriedRoute, route } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
 /** The ports as they travel: every method is one call. */
-export interface CarriedPorts extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel'>> {
+export interface CarriedPorts extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
+  readonly route: CarriedRoute;
   readonly agent: {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */
@@ -35,6 +37,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   channel,
   lease,
   jobs,
+  route,
   upkeep,
   agent,
 };
@@ -64,7 +67,9 @@ const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
 /** What every deployment needs, and an agent that says it `reads` this does not. */
 export function unreadBy(reads: readonly string[]): readonly string[] {
-  const calls = [...CALLS].flatMap(([method, { port, optional }]) => (optional || port === 'jobs' ? [] : [method]));
+  const calls = [...CALLS].flatMap(([method, { port, optional }]) =>
+    optional || port === 'jobs' || port === 'route' ? [] : [method],
+  );
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 

@@ -1,7 +1,8 @@
 import { envelopeSchema } from '@idunn/kernel';
 import { presenceSchema } from '@idunn/readiness';
 import { z } from 'zod';
-import { count, name, object } from './words.ts';
+import { incarnation } from './route-calls.ts';
+import { count, name, object, text } from './words.ts';
 
 /** Programs of one machine that are reported, and connections that are relayed. */
 export const PROGRAMS_LIMIT = 1_024;
@@ -9,6 +10,14 @@ export const PROGRAMS_LIMIT = 1_024;
 /** On the agent's monotonic clock. */
 const atMs = z.number();
 const named = { target: name, activation: name };
+
+const routeEvent = z.discriminatedUnion('kind', [
+  object({ kind: z.literal('drained'), route: text, incarnation, activation: name }),
+  object({ kind: z.literal('durable'), route: text, generation: count }),
+  object({ kind: z.literal('certificates') }),
+  object({ kind: z.literal('faults') }),
+  object({ kind: z.literal('link'), state: z.enum(['up', 'down']) }),
+]);
 
 export const agentEventSchema = z.discriminatedUnion('kind', [
   object({ kind: z.enum(['died', 'companion-ended']), ...named }),
@@ -22,6 +31,7 @@ export const agentEventSchema = z.discriminatedUnion('kind', [
       .array(object({ activation: name, heardAtMs: atMs.nullable(), sinceMs: atMs, untilMs: atMs }))
       .max(PROGRAMS_LIMIT),
   }),
+  object({ kind: z.literal('route'), event: routeEvent }),
   /** A signed presence for the observer; `null`: its connection has ended. */
   object({ kind: z.literal('relayed'), connection: count, envelope: envelopeSchema.nullable(), atMs }),
 ]);

@@ -3,6 +3,8 @@ import {
   type ChannelPort,
   type MachineLink,
   MachineSilent,
+  type RouteEvent,
+  type RoutePort,
   type WorkloadEvent,
   type WorkloadHandle,
   type WorkloadPort,
@@ -29,6 +31,8 @@ export interface RemoteOptions {
 /** `jobs`, `workload.capabilities` and optional methods follow the agent's last greeting, so do not copy them. */
 export interface RemotePorts extends AgentPorts {
   readonly link: MachineLink;
+  /** An agent without a router refuses each call. */
+  readonly route: RoutePort;
   close(): void;
 }
 
@@ -51,6 +55,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
   const opened = new Map<string, { readonly handle: WorkloadHandle; again?: Promise<void> }>();
   const ofWorkload: ((event: WorkloadEvent) => void)[] = [];
   const ofChannel: ((event: ChannelEvent) => void)[] = [];
+  const ofRoute: ((event: RouteEvent) => void)[] = [];
   const unlessSilent = (fault: unknown): void => (fault instanceof MachineSilent ? undefined : log(String(fault)));
   const relay =
     presenceSocket === undefined
@@ -72,6 +77,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
         // A watch that crosses the death makes the driver tell it twice.
         if (event.kind === 'died' && !watched.delete(event.activation)) return;
         for (const listener of ofWorkload) listener(event);
+        return;
+      case 'route':
+        if (event.event.kind === 'drained' && !isHere(event.event.incarnation.replace(/@.*/, ''))) return;
+        for (const listener of ofRoute) listener(event.event);
         return;
       case 'closed':
         opened.delete(event.activation);
@@ -133,6 +142,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     },
     host: stub('host'),
     lease: stub('lease'),
+    route: over(stub('route'), { subscribe: (listener) => void ofRoute.push(listener) } satisfies Partial<RoutePort>),
     upkeep: stub('upkeep'),
     release: over(release, {
       async collect(keep, before) {

@@ -1,4 +1,4 @@
-import type { HealthContract, LaunchContract, Plan, StateContract } from '@idunn/release';
+import type { HealthContract, LaunchContract, Plan, RouteContract, StateContract } from '@idunn/release';
 import type { z } from 'zod';
 
 /** What a call is about. A lease call names only a state, and most channel calls only an activation. */
@@ -9,6 +9,7 @@ export interface CallSubject {
   readonly launch?: LaunchContract;
   readonly health?: HealthContract;
   readonly state?: StateContract | null;
+  readonly route?: RouteContract;
 }
 
 export interface CallRow<Args extends readonly unknown[] = readonly unknown[], Answer = unknown> {

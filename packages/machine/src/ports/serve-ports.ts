@@ -39,6 +39,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   const tell = (event: AgentEvent): void => send?.(JSON.parse(textOf(event)));
   const reporter = createReporter(ports, options, tell);
   const relay = createRelayInlet(options, tell);
+  ports.route?.subscribe?.((event) => tell({ kind: 'route', event }));
   const [inTurn, shared, reads] = [createTurns(), createSharedWork(), new Set(readsOf(ports))];
   const long = new Map<string, Buffer>();
   let longAnswers = 0;

@@ -1,7 +1,14 @@
 import { digestSchema as digest, handleSchema, refusalSchema } from '@idunn/authority';
 import { plan as shownPlan } from '@idunn/client/plan';
 import { activationSchema } from '@idunn/readiness';
-import type { HealthContract, LaunchContract, Plan, RehearsalContract, StateContract } from '@idunn/release';
+import type {
+  HealthContract,
+  LaunchContract,
+  Plan,
+  RehearsalContract,
+  RouteContract,
+  StateContract,
+} from '@idunn/release';
 import { z } from 'zod';
 
 // The shapes of arguments and answers that several calls share.
@@ -30,6 +37,7 @@ export const launch = typed<LaunchContract>(shownPlan.shape.launch);
 export const state = typed<StateContract>(shownPlan.shape.state.unwrap());
 export const health = typed<HealthContract>(shownPlan.shape.health);
 export const rehearsal = typed<RehearsalContract>(shownPlan.shape.rehearsal.unwrap());
+export const routeContract = typed<RouteContract>(shownPlan.shape.route.unwrap());
 
 export const handle = handleSchema.refine(({ activation }) => name.safeParse(activation).success);
 export const program = { target: name, activation: activationSchema, release: digest, launch, state: state.nullable() };

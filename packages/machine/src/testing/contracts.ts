@@ -6,7 +6,7 @@ import { type CarriedBy, carry } from './carry.ts';
 
 type Suites = Pick<
   typeof direct,
-  `${'workload' | 'companion' | 'job' | 'channel' | 'lease' | 'release' | 'removal'}PortContract`
+  `${'workload' | 'companion' | 'job' | 'channel' | 'lease' | 'route' | 'share' | 'release' | 'removal'}PortContract`
 >;
 
 /** The contract suites of the ports that an agent serves. Each puts hub and agent between its tests and the harness. */
@@ -17,6 +17,13 @@ export function contractsThrough(transport: CarriedBy): Suites {
     const daemon = () => carry(t, harness.daemon(), transport) as unknown as ReturnType<typeof harness.daemon>;
     return { ...harness, daemon };
   };
+  const routing =
+    <Harness extends Pick<direct.RouteHarness, 'route'>>(make: (t: TestContext) => Promise<Harness>) =>
+    async (t: TestContext) => {
+      const harness = await make(t);
+      const { route } = carry(t, { route: harness.route }, transport);
+      return { ...harness, route: Object.assign(route, { capabilities: harness.route.capabilities }) };
+    };
   return {
     workloadPortContract: <Handle extends DriverHandle>(
       name: string,
@@ -40,6 +47,8 @@ export function contractsThrough(transport: CarriedBy): Suites {
         const { state, lease } = make(t);
         return { state, lease: carry(t, { lease }, transport).lease };
       }),
+    routePortContract: (name, make, can) => direct.routePortContract(named(name), routing(make), can),
+    sharePortContract: (name, make) => direct.sharePortContract(named(name), routing(make)),
     releasePortContract: (name, make) =>
       direct.releasePortContract(named(name), async (t) => {
         const harness = await make(t);

@@ -12,9 +12,15 @@ for (const [behaviour, outcome] of [
     const idle = <Port extends object>(port: Port): Port =>
       new Proxy(port, { get: (_, name) => () => void askedHere.add(name) });
     const { results, violations } = await run(twoDeploys(behaviour), {
-      ports({ release, workload, channel, lease, ...shared }) {
-        const raven = { release, workload, channel, lease };
-        const here = { release: idle(release), workload: idle(workload), channel: idle(channel), lease: idle(lease) };
+      ports({ release, workload, channel, lease, route, ...shared }) {
+        const raven = { release, workload, channel, lease, route };
+        const here = {
+          release: idle(release),
+          workload: idle(workload),
+          channel: idle(channel),
+          lease: idle(lease),
+          route: idle(route),
+        };
         return { ...shared, machineOf: () => 'raven', on: (name) => (name === 'raven' ? raven : here) };
       },
     });

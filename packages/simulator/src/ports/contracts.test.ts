@@ -112,7 +112,10 @@ twice(
   return { channel: fakeChannel(world, life), lease, state, workload: daemon(), handle: await start() };
 });
 
-routePortContract(NAME, async (t) => {
+twice(
+  routePortContract,
+  CARRIED.routePortContract,
+)(async (t) => {
   const { world, life, until, planOf, processOf, start } = simulated(t, 0);
   const member = async () => {
     const { incarnation, activation, endpoint } = processOf(await start()).activation;
@@ -144,7 +147,10 @@ routePortContract(NAME, async (t) => {
   };
 });
 
-sharePortContract(NAME, async (t) => {
+twice(
+  sharePortContract,
+  CARRIED.sharePortContract,
+)(async (t) => {
   const { world, life, until, planOf, processOf, start } = simulated(t, 0);
   const member = async () => {
     const { incarnation, activation, endpoint } = processOf(await start()).activation;

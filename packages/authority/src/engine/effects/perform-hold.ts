@@ -4,19 +4,19 @@ import type { Performing } from './performing.ts';
 
 const LOOK_MS = 50;
 
-export function holdRoute({ ports }: Performing, effect: EffectOf<'hold-route'>): Promise<Outcome<'held'>> {
+export function holdRoute({ machine }: Performing, effect: EffectOf<'hold-route'>): Promise<Outcome<'held'>> {
   const { kind: _, route, termMs, ...options } = effect;
-  return ports.route.hold(route, termMs, options);
+  return machine.route.hold(route, termMs, options);
 }
 
 /** Requests that begin meanwhile do not count, so a busy service does not prolong it. Nor does a silent proxy. */
 export async function awaitRequests(
-  { ports: { clock, timers, route: proxy }, signal }: Performing,
+  { ports: { clock, timers }, machine, signal }: Performing,
   { route, withinMs }: EffectOf<'await-requests'>,
 ): Promise<Outcome<EffectResult<'await-requests'>>> {
   const begunMs = clock.monotonicMs();
   for (let waitedMs = 0; waitedMs < withinMs && !signal.aborted; waitedMs = clock.monotonicMs() - begunMs) {
-    const open = await proxy.openOlderThan?.(route, waitedMs);
+    const open = await machine.route.openOlderThan?.(route, waitedMs);
     if (open?.kind !== 'seen' || open.value === 0) break;
     await pause(timers, Math.min(LOOK_MS, withinMs - waitedMs), signal);
   }

@@ -82,7 +82,7 @@ export async function confirm(
   const { searches: release, activation } = effect;
   // It comes first, so that the readings below are fresh.
   const warnings = release && (await machine.workload.strayDatabases?.({ target, release, launch }, activation));
-  const router = context.ports.route;
+  const router = machine.route;
   const [rows, served, report] = await Promise.all([
     state === null ? ok(null) : durableRows(context.machine.lease, state),
     route === null ? null : router.read(route.name),

@@ -84,36 +84,37 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       );
     case 'stage-route': {
       const { route } = await planOf(context, effect);
-      return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);
+      return route === null ? unfit(effect) : machine.route.stage(target, route, effect.members);
     }
     case 'hold-route':
       return holdRoute(context, effect);
     case 'await-requests':
       return awaitRequests(context, effect);
     case 'share':
-      return share(ports, effect);
+      return share(machine, effect);
     case 'release-route':
-      return ports.route.release(effect.route);
+      return machine.route.release(effect.route);
     case 'publish-route':
-      return ports.route.publish(effect.staged);
+      return machine.route.publish(effect.staged);
     case 'observe-route':
-      return seenOr(await ports.route.observe(effect.route, effect.path, effect.host), {
+      return seenOr(await machine.route.observe(effect.route, effect.path, effect.host), {
         incarnation: null,
         status: null,
         body: null,
       });
     case 'in-flight': {
-      const open = await ports.route.open(effect.route, effect.incarnation);
+      const open = await machine.route.open(effect.route, effect.incarnation);
       return open.kind === 'absent' ? ok(0) : seenOr(open, null);
     }
     case 'open-requests': {
       const { route, incarnation, withinMs } = effect;
-      const open = await (ports.route.drain?.(route, incarnation, withinMs) ?? ports.route.open(route, incarnation));
+      const open = await (machine.route.drain?.(route, incarnation, withinMs) ??
+        machine.route.open(route, incarnation));
       return open.kind === 'absent' ? ok(0) : seenOr(open, null);
     }
     case 'empty-route': {
       const { route } = await planOf(context, effect);
-      return route === null ? unfit(effect) : emptyRoute(ports.route, target, route);
+      return route === null ? unfit(effect) : emptyRoute(machine.route, target, route);
     }
     case 'retire-spare': {
       const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
@@ -341,10 +342,10 @@ const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
  * Where one is stopped before the next starts, its port is free again. But an operator's proxy sends to whoever
  * listens on its member's port, so a launch there would serve before it is proven (I3).
  */
-async function takenPortsFor({ ports, target, takenPorts }: Performing, plan: Plan): Promise<readonly number[]> {
+async function takenPortsFor({ machine, target, takenPorts }: Performing, plan: Plan): Promise<readonly number[]> {
   if (!standsAlone(plan)) return takenPorts(null);
   if (plan.route?.proxy === undefined) return takenPorts(target);
-  const served = await ports.route.read(plan.route.name);
+  const served = await machine.route.read(plan.route.name);
   if (served.kind !== 'seen' || served.value.amiss !== undefined) return takenPorts(null);
   return [...takenPorts(target), ...served.value.members.map(({ backend }) => backend.port)];
 }

@@ -90,7 +90,7 @@ export async function read(
   reads: readonly EvidenceSource[],
 ): Promise<RunReadings> {
   const { ports, journal } = context;
-  const { lease, workload } = machineFor(ports, target.target);
+  const { lease, workload, route: proxy } = machineFor(ports, target.target);
   const wants = (source: EvidenceSource): boolean => reads.includes(source);
   const state = plan?.state ?? null;
   const route = plan?.route ?? null;
@@ -102,7 +102,7 @@ export async function read(
   const [rows, claim, served, consent, running, ...processes] = await Promise.all([
     state !== null && (wants('rows') || admitted) ? lease.read(state) : NOT_READ,
     state !== null && wants('claim') ? lease.readClaim(state) : NOT_READ,
-    route !== null && (wants('route') || admitted) ? ports.route.read(route.name) : NOT_READ,
+    route !== null && (wants('route') || admitted) ? proxy.read(route.name) : NOT_READ,
     state !== null && wants('claim') ? journal.read('takeover', target.target) : null,
     wants('others') ? workload.running(target.target) : NOT_READ,
     ...(run === null ? [] : wanted.map((one) => process(context, run, one))),

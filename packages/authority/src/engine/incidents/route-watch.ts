@@ -2,13 +2,14 @@ import { certificateIncidents } from '../../decisions/checks/certificates.ts';
 import { leansOnOthers, ROUTE_TROUBLES, routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { isFurther } from '../../model/replica-name.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
 import { servedSite } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
-/** First everything that runs is taken up; what an earlier engine opened is looked at before it would close. */
+/** After the engine has adopted what runs, and before an earlier engine's incident would close. */
 const FIRST_LOOK_MS = 500;
-/** Files are told of when they change; that an end has come near is found by looking. */
+/** A changed certificate file sends an event. A certificate that nears its expiry sends none. */
 const LOOK_AGAIN_MS = 3_600_000;
 /** How often a route in the operator's proxy or firewall is read. */
 const POLL_MS = 3_000;
@@ -21,8 +22,8 @@ const CODES = new Set([
 ] as const);
 
 /**
- * What is amiss with each route: certificates that cannot be served or end soon, and requests that the proxy ends by
- * faults of its own, again and again; and the operator's proxy and firewall, where it uses them.
+ * Opens the incidents of each route: a certificate that is unusable or expires soon, repeated faults of the proxy, and
+ * trouble with the operator's proxy or firewall.
  */
 export class RouteWatch {
   readonly #core: EngineCore;
@@ -73,12 +74,15 @@ export class RouteWatch {
 
   async #read(actor: TargetActor): Promise<void> {
     const { target, record } = actor;
-    const { ports, library, incidents } = this.#core;
+    const { ports, library, incidents, machines } = this.#core;
     const admitted = record === null ? null : (record.value.admitted ?? servedSite(record.value));
     const contract = admitted === null ? null : ((await library.anyPlan(admitted.plan))?.route ?? null);
     const isPolled = contract !== null && leansOnOthers(contract);
+    // The engine calls `lookAt` again when the machine is back.
+    if (contract !== null && machines?.of(target)?.isHeard === false) return;
+    const { route } = machineFor(ports, target);
     const served =
-      contract === null ? null : await ports.route.read(contract.name).finally(() => this.#poll(actor, isPolled));
+      contract === null ? null : await route.read(contract.name).finally(() => this.#poll(actor, isPolled));
     if (this.#core.stopped) return;
     const troubles = contract === null || served === null ? [] : routeTroubles(contract, served);
     const causes = new Map<IncidentCode, string>(troubles.map(({ code, detail }) => [code, detail]));

@@ -10,17 +10,18 @@ import { companionsView } from '../effects/companions.ts';
 /** What a target's view shows of its machine. Of a silent one that is only the silence (I10). */
 export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan: Plan | null, state: Plan['state']) {
   const { target, admitted } = record;
-  const { lease, workload } = machineFor(core.ports, target);
+  const { lease, workload, route: proxy } = machineFor(core.ports, target);
   try {
-    const [rows, process, companions, managed] = await readOn(core, target, () =>
+    const [rows, process, companions, managed, route] = await readOn(core, target, () =>
       Promise.all([
         state === null ? null : lease.read(state),
         admitted === null ? null : workload.observe(admitted.handle, admitted.release),
         companionsView(core.ports, admitted, plan),
         admitted === null ? null : workload.disagreement?.(admitted.handle),
+        plan?.route ? proxy.read(plan.route.name) : null,
       ]),
     );
-    return { rows, process, companions, managed, silence: null };
+    return { rows, process, companions, managed, route, silence: null };
   } catch (fault) {
     const machine = core.machines?.of(target)?.evidence;
     if (machine === undefined) throw fault;
@@ -32,6 +33,6 @@ export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan
     const sinceMs = fault instanceof MachineSilent ? machine.sinceMs : undefined;
     const companions = await companionsView(core.ports, admitted, plan, unknown(reason));
     const silence = onDuty(record) === null && record.queue.length === 0 ? null : { code, detail: reason, sinceMs };
-    return { rows: null, process: null, companions, managed: null, silence };
+    return { rows: null, process: null, companions, managed: null, route: null, silence };
   }
 }

@@ -74,11 +74,11 @@ export class MoveCoordinator implements MovesApi {
     if (revoked !== null) return refused(revoked);
     const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
     // The lease driver's thread and the attendant start now, and not inside the cut.
-    const { lease, channel } = machineFor(ports, target);
+    const { lease, channel, route } = machineFor(ports, target);
     if (plan?.state) await lease.readClaim(plan.state);
     if (plan?.health.kind === 'attended') await channel.prepareToAttend?.();
     const isIdle = held !== null && onDuty(held.value) === null && held.value.queue.length === 0;
-    const staged = plan?.route && isIdle ? await ports.route.stage(target, plan.route, []) : null;
+    const staged = plan?.route && isIdle ? await route.stage(target, plan.route, []) : null;
     return staged?.ok === false ? staged : ok('staged');
   }
 
@@ -108,7 +108,8 @@ export class MoveCoordinator implements MovesApi {
     if (last === null) return absent;
     const plan = await library.plan(last.plan);
     if (plan === null) return unknown(`the plan ${last.plan} is not recorded`);
-    return plan.route === null ? seen({ held: 0, failed: 0 }) : ports.route.switchReport(plan.route.name);
+    if (plan.route === null) return seen({ held: 0, failed: 0 });
+    return machineFor(ports, target).route.switchReport(plan.route.name);
   }
 
   subscribe(listener: (target: string) => void): void {

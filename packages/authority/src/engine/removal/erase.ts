@@ -14,7 +14,7 @@ interface Erasing {
 }
 
 /**
- * The target's own record goes with the removal's last write. Incidents and stops go when their books see them end.
+ * The target's own record goes with the removal's last write. Incidents and stops go when their trackers see them end.
  * Receipts stay, so that a command of the removed target is never run a second time (I12).
  */
 const SPARED: ReadonlySet<string> = new Set<KindName>(['target', 'incident', 'stop', 'operation', 'receipts']);
@@ -47,12 +47,15 @@ export async function erase(
   }
 }
 
+/** A target that has moved has left an empty route on each earlier machine. Nobody can reach a removed machine. */
 async function eraseRoutes({ ports, target }: Erasing): Promise<Outcome<'erased'>> {
-  const plans = await recordsOf(ports.store, keyOf('plan', ''), target);
-  const names = plans.flatMap(({ value }) => (value as unknown as RecordOf<'plan'>).plan.route?.name ?? []);
-  for (const name of new Set(names)) {
-    if (await servesAnother(ports.route, target, name)) continue;
-    const removed = await ports.route.remove(name);
+  const records = await recordsOf(ports.store, keyOf('plan', ''), target);
+  const plans = records.map(({ value }) => (value as unknown as RecordOf<'plan'>).plan);
+  const routes = plans.flatMap(({ machine, route }) => (route === null ? [] : [{ machine, name: route.name }]));
+  for (const { machine, name } of new Map(routes.map((one) => [`${one.machine} ${one.name}`, one])).values()) {
+    const { route, link } = ports.on(machine);
+    if (link?.standing().kind === 'removed' || (await servesAnother(route, target, name))) continue;
+    const removed = await route.remove(name);
     if (!removed.ok) return removed;
   }
   return ERASED;

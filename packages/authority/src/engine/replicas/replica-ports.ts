@@ -2,7 +2,6 @@ import { seen } from '@idunn/kernel';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import { type FleetPorts, type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
 import type { ReplicaPort } from '../../ports/replica-port.ts';
-import type { RoutePort } from '../../ports/route-port.ts';
 import type { WorkloadPort } from '../../ports/workload-port.ts';
 import type { Journal } from '../journal.ts';
 import { type Sharing, sharedRoute } from './shared-route.ts';
@@ -35,20 +34,18 @@ export function replicaPorts(
     );
     return seen(all.value.filter((_, index) => (owners[index]?.value.target ?? target) === name));
   };
-  let shared: { readonly machine: MachinePorts; readonly route: RoutePort } | null = null;
-  const own = (): NonNullable<typeof shared> =>
-    (shared ??= {
-      machine: renamed(real(), name, { workload: renamed(real().workload, name, { running }) }),
-      route: renamed(ports.route, name, sharedRoute(ports.route, name, family)),
-    });
-  const isShared = (): boolean => isFurther(name) || family.isShared();
-  return renamed(ports, name, {
-    replicas,
-    on: (machine) => (isShared() ? own().machine : ports.on(machine)),
-    get route() {
-      return isShared() ? own().route : ports.route;
-    },
-  });
+  let shared: { readonly real: MachinePorts; readonly seen: MachinePorts } | null = null;
+  function on(machineName: string): MachinePorts {
+    const machine = ports.on(machineName);
+    if (!(isFurther(name) || family.isShared()) || machine !== real()) return machine;
+    if (shared?.real !== machine) {
+      const workload = renamed(machine.workload, name, { running });
+      const route = renamed(machine.route, name, sharedRoute(machine.route, name, family));
+      shared = { real: machine, seen: renamed(machine, name, { workload, route }) };
+    }
+    return shared.seen;
+  }
+  return renamed(ports, name, { replicas, on });
 }
 
 /** The port with `changes`. Its other methods, and those of the ports in it, never see a further replica's name. */

@@ -1,3 +1,4 @@
+import { machineFor } from '../../ports/engine-ports.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
@@ -21,26 +22,27 @@ export class Shunning {
     if (actors.length < 2) return void this.#known.delete(target);
     const admitted = actors.flatMap(({ record }) => record?.value.admitted ?? []);
     const route = admitted[0] === undefined ? undefined : library.planAtHand(admitted[0].plan)?.route?.name;
-    if (route === undefined) return;
+    if (route === undefined || this.#core.machines?.of(target)?.isHeard === false) return;
     const before = this.#known.get(target);
     const activations = admitted.flatMap(({ incarnation, document: { activation } }) => {
       const word = ports.observerFor(target).read(incarnation);
       const present = word.kind === 'seen' && word.value.activation === activation ? word.value.present : null;
-      // Without a word about this launch, the last one stands (I10).
+      // Without a report about this launch, the last one holds (I10).
       if (present === null) return before?.activations.includes(activation) === true ? [activation] : [];
       return present.fresh && present.state === 'active' ? [] : [activation];
     });
     if (before?.isTold === true && before.activations.join() === activations.join()) return;
     const known = { activations, isTold: true };
     this.#known.set(target, known);
-    // What the router did not take goes again with the observer's next word.
-    ports.route.shun?.(route, activations).then(
+    // If the router refuses the list, the observer's next report sends it again.
+    const proxy = machineFor(ports, target).route;
+    proxy.shun?.(route, activations).then(
       (told) => (known.isTold = told.ok),
       (fault: unknown) => this.#core.fault(fault, target),
     );
   }
 
-  /** The router may be another one now. */
+  /** Sends every list again, because a router may have restarted. */
   tellAgain(): void {
     for (const [target, known] of this.#known) {
       known.isTold = false;

@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import type { RolloutEvidence } from '../../decisions/steps/evidence.ts';
-import type { FleetPorts } from '../../ports/engine-ports.ts';
+import { type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
 import type { Tally } from '../../ports/share-port.ts';
 import { isInStages, isShared, type TransactionRecord } from '../../records/transaction.ts';
 import type { EngineCore } from '../core.ts';
@@ -19,7 +19,8 @@ export function readRollout(
   if ((phase !== 'warming' && phase !== 'activation-issued') || (ports.policies === undefined && !isShared(tx))) {
     return null;
   }
-  const canShare = ports.route.share !== undefined && ports.route.tally !== undefined;
+  const { route } = machineFor(ports, tx.target);
+  const canShare = route.share !== undefined && route.tally !== undefined;
   return Promise.all([
     ports.policies?.read(tx.target) ?? ({ kind: 'absent' } as const),
     isShared(tx) ? journal.read('rollout', tx.id) : null,
@@ -32,7 +33,7 @@ export function readRollout(
 
 /** Sets, renews or ends the share, and reads back what the router counts under it. */
 export async function share(
-  { route: port }: FleetPorts,
+  { route: port }: MachinePorts,
   { route, order }: EffectOf<'share'>,
 ): Promise<Outcome<Tally | null>> {
   const shared = (await port.share?.(route, order)) ?? ok('shared');

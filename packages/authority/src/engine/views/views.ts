@@ -120,9 +120,8 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     run?.tx,
     plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
   );
-  const [{ rows, process, companions, managed, silence }, route, stops] = await Promise.all([
+  const [{ rows, process, companions, managed, route, silence }, stops] = await Promise.all([
     lookAtMachine(core, record, plan, state),
-    contract === null ? null : ports.route.read(contract.name),
     stopsOn(core, target, steward),
     core.lookAtState?.(target),
   ]);

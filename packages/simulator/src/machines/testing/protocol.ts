@@ -108,19 +108,19 @@ export class ProtocolRun {
     // The world has one listener of each kind, and the agent outlives the daemon. The engine sets the observer's later.
     if (this.#agent === null) sim.time.after(0, () => this.#startAgent(given));
     else Object.assign(sim.world.listeners, this.#agent.listeners);
-    const { workload, channel, lease, link } = remote;
+    const { workload, channel, lease, route, link } = remote;
     const release = { ...remote.release, plan: raven.release.plan.bind(raven.release) };
-    return fleetOf(given, sim.shapes, { local, raven: { ...raven, release, workload, channel, lease, link } });
+    return fleetOf(given, sim.shapes, { local, raven: { ...raven, release, workload, channel, lease, route, link } });
   }
 
   #startAgent(given: EnginePorts): void {
-    const { world, shapes, time } = this.sim;
+    const { world, shapes, time, clients } = this.sim;
     const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
     const ids = { fresh: (prefix: string) => `${prefix}-agent-${(this.#ids += 1)}` };
-    const own = fakePorts(world, life, { shapes, clients: new Map(), store: given.store, ids });
-    const { release, workload, channel, lease } = twoMachines(world, own).raven;
+    const own = fakePorts(world, life, { shapes, clients, store: given.store, ids });
+    const { release, workload, channel, lease, route } = twoMachines(world, own).raven;
     const clock = { ...time.clock, monotonicMs: () => time.monotonicMs + AGENT_AHEAD_MS };
-    const ports = agentPortsOf({ release, workload, channel, lease });
+    const ports = agentPortsOf({ release, workload, channel, lease, route });
     const served = servePorts(ports, { clock, timers: own.timers });
     const answer: Callee['answer'] = async ({ method, args }, deps) => {
       const known = this.#calls[Number(args.at(-1))] ?? { isGivenUp: true, isBegun: false };

@@ -21,9 +21,10 @@ export function twoMachines(world: World, ports: EnginePorts): Record<'local' | 
     });
   };
   const [workloadOn, channelOn] = [shared(ports.workload), shared(ports.channel)];
-  const { release, lease, jobs, removal } = ports;
+  const { release, lease, route, jobs, removal } = ports;
   const on = (machine: string): MachinePorts => ({
     release,
+    route,
     workload: workloadOn(machine),
     channel: channelOn(machine),
     lease: {
@@ -73,7 +74,7 @@ export function behindNetwork(world: World, network: RavenNetwork, shapes: Scena
             member((event: unknown) => session.send(() => listener(event)));
         }
         // The daemon removes its own part of a target alone once the machine is destroyed.
-        if (name.startsWith('remove') && network.removed?.destroyed === true) return member;
+        if (/^remove(?:State|Files)$/.test(name) && network.removed?.destroyed === true) return member;
         // The watch looks at a state for ever, so a cut at such a call could outlast the run.
         return (...words: unknown[]) => session.call(name === 'look' ? null : name, () => member(...words));
       },

@@ -1,0 +1,111 @@
+import type { RoutePort } from '@idunn/authority';
+import type { IncarnationKey } from '@idunn/readiness';
+import { z } from 'zod';
+import type { CallRows } from './row.ts';
+import { count, done, evidence, list, name, object, outcome, routeContract, text, typed } from './words.ts';
+
+/** An agent's routes are its router's, which has every capability. */
+export type CarriedRoute = Omit<RoutePort, 'capabilities' | 'capabilitiesOf' | 'subscribe'>;
+
+const ms = z.number();
+const maybe = z.exactOptional;
+export const incarnation = typed<IncarnationKey>(text.regex(/^[^@]+@sha256:[0-9a-f]{64}$/));
+const address = object({ host: text, port: count });
+const member = object({ incarnation, activation: name, backend: address });
+const staged = object({ stage: text, generation: count });
+
+const served = object({
+  route: text,
+  generation: count,
+  listen: address,
+  protocol: z.enum(['http', 'tcp']),
+  names: list(text),
+  prefixes: maybe(list(text)),
+  certificates: list(
+    object({
+      file: text,
+      names: list(text),
+      validFromMs: ms.nullable(),
+      expiresAtMs: ms.nullable(),
+      problem: text.nullable(),
+    }),
+  ),
+  members: list(member.extend({ socket: maybe(text), absent: maybe(text) })),
+  faults: maybe(count),
+  amiss: maybe(object({ kind: z.enum(['lagging', 'edited']), because: text })),
+  firewall: maybe(z.union([z.literal(true), text])),
+});
+
+const shareOrder = object({
+  rollout: text,
+  candidate: member,
+  percent: z.number(),
+  by: text,
+  readsOnly: z.boolean(),
+  window: text,
+  counting: z.boolean(),
+  settleMs: ms,
+  termMs: ms,
+});
+
+const side = object({
+  begun: count,
+  good: count,
+  clientErrors: count,
+  serverErrors: count,
+  failed: count,
+  clientLeft: count,
+  handedBack: count,
+  open: count,
+  clients: count,
+  mostOfOneClient: maybe(count),
+  firstByte: list(z.tuple([ms, count])),
+});
+
+const tally = object({
+  window: text,
+  percent: z.number(),
+  counting: z.boolean(),
+  streams: maybe(z.literal(true)),
+  run: text,
+  voidBecause: text.nullable(),
+  candidate: side,
+  incumbent: side,
+});
+
+const holdOptions = object({ waitMs: maybe(ms), requests: maybe(count), cutAfterMs: maybe(ms) });
+const lost = { cut: maybe(count), full: maybe(count), abandoned: maybe(count) };
+const about = () => ({});
+
+/**
+ * No call takes a turn. The router orders them itself, and it also finishes the calls of a local daemon that has died.
+ * A hold and a share expire in the router, so a silent link keeps no client waiting.
+ */
+export const route: CallRows<CarriedRoute> = {
+  read: { args: z.tuple([text]), answer: evidence(served), about },
+  stage: {
+    args: z.tuple([name, routeContract, list(member)]),
+    answer: outcome(staged),
+    about: (target, contract) => ({ target, route: contract }),
+  },
+  hold: { args: z.tuple([text, ms, holdOptions.optional()]), answer: done('held'), about },
+  release: { args: z.tuple([text]), answer: done('released'), about },
+  publish: { args: z.tuple([staged]), answer: done('published'), about },
+  observe: {
+    args: z.tuple([text, text.nullable(), text.optional()]),
+    answer: evidence(object({ incarnation, status: count.nullable(), body: text.nullable() })),
+    about,
+  },
+  open: { args: z.tuple([text, incarnation]), answer: evidence(count), about },
+  openOlderThan: { args: z.tuple([text, ms]), answer: evidence(count), about, optional: true },
+  drain: { args: z.tuple([text, incarnation, ms]), answer: evidence(count), about, optional: true },
+  remove: { args: z.tuple([text]), answer: done('removed'), about },
+  switchReport: {
+    args: z.tuple([text, ms.optional()]),
+    answer: evidence(object({ held: count, failed: count, longestHoldMs: ms, ...lost })),
+    about,
+  },
+  shun: { args: z.tuple([text, list(name)]), answer: done('shunned'), about, optional: true },
+  share: { args: z.tuple([text, shareOrder.nullable()]), answer: done('shared'), about, optional: true },
+  tally: { args: z.tuple([text]), answer: evidence(tally), about, optional: true },
+};
