@@ -10,6 +10,8 @@ export interface StateChange {
   readonly from: string;
   /** Places in `plan.transition.migrations`, in the order in which they run; none for a fresh root. */
   readonly migrations: readonly number[];
+  /** The directory for the backup. Without it, the machine uses its own directory for the target. */
+  readonly backupRoot?: string;
 }
 
 /** Permits one run. The driver spends it before the program starts, so a repeat never runs the program again. */
@@ -18,8 +20,10 @@ export interface MigrationGrant extends StateChange {
   readonly incarnation: IncarnationKey;
   /** The lease names nobody under this epoch; under any other the grant is void. */
   readonly epoch: number;
-  /** Its backup is then one of a deployment, which retention deletes in time. */
+  /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
+  /** The commit that served last, for the backup's manifest. Without it, the plan's commit is recorded. */
+  readonly revision?: string;
 }
 
 export interface MigrationBackup {

@@ -36,6 +36,8 @@ export interface ReplaceRequest extends RestoreRequest {
   /** Who asked and when, for the copy of the old state. */
   readonly actor: string;
   readonly askedAtMs: number;
+  /** The directory for that copy. Without it, the machine uses its own directory for the target. */
+  readonly backupRoot?: string;
 }
 
 export interface Replaced {

@@ -1,4 +1,12 @@
-import type { ChannelPort, JobPort, LeasePort, RoutePort, WorkloadPort } from '@idunn/authority';
+import type {
+  ChannelPort,
+  JobPort,
+  LeasePort,
+  MigrationPort,
+  RestorePort,
+  RoutePort,
+  WorkloadPort,
+} from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { UpkeepPort } from './upkeep-port.ts';
@@ -20,5 +28,7 @@ export interface AgentPorts {
   readonly jobs?: JobPort;
   /** An agent on Windows has none. */
   readonly route?: RoutePort;
+  readonly migration?: MigrationPort;
+  readonly restore?: RestorePort;
   readonly upkeep: UpkeepPort;
 }

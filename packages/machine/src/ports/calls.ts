@@ -5,6 +5,7 @@ import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
+import { migration, restore } from './state-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
@@ -38,6 +39,8 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   lease,
   jobs,
   route,
+  migration,
+  restore,
   upkeep,
   agent,
 };
@@ -65,10 +68,13 @@ export const replySchema = z.union([
 
 const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
-/** What every deployment needs, and an agent that says it `reads` this does not. */
+/** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
+export const OPTIONAL_PORTS = ['jobs', 'migration', 'restore'] as const;
+
+/** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */
 export function unreadBy(reads: readonly string[]): readonly string[] {
   const calls = [...CALLS].flatMap(([method, { port, optional }]) =>
-    optional || port === 'jobs' || port === 'route' ? [] : [method],
+    optional || port === 'route' || OPTIONAL_PORTS.some((one) => one === port) ? [] : [method],
   );
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }

@@ -11,7 +11,7 @@ const holder = { ...position, release: digestSchema.nullable(), stateSchema: tex
 // A program can write anything into its row. The engine judges that, so it has to arrive.
 const found = { epoch: z.number(), release: typed<Digest>(text).nullable() };
 const rows = byName(object({ ...holder, ...found, stateId: text, nonce: text.nullable() }));
-const claim = object({
+export const claim = object({
   schema: z.literal('idunn.owner-claim/v1'),
   fleet: text,
   target: text,

@@ -12,6 +12,7 @@ import {
 import { type Clock, type Digest, seen, type Timers } from '@idunn/kernel';
 import type { Caller } from '../connection.ts';
 import type { AgentPorts, AgentReleasePort } from './agent-ports.ts';
+import { OPTIONAL_PORTS } from './calls.ts';
 import { type AgentEvent, agentEventSchema } from './events.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
@@ -28,7 +29,7 @@ export interface RemoteOptions {
   readonly log: (line: string) => void;
 }
 
-/** `jobs`, `workload.capabilities` and optional methods follow the agent's last greeting, so do not copy them. */
+/** `workload.capabilities` and the optional ports and methods follow the agent's last greeting, so do not copy them. */
 export interface RemotePorts extends AgentPorts {
   readonly link: MachineLink;
   /** An agent without a router refuses each call. */
@@ -47,7 +48,7 @@ const over = <Stub extends object, Own extends object>(stub: Stub, own: Own): Om
 export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts {
   const { machine, clock, timers, isHere, presenceSocket, log } = options;
   const stub = <Port extends Parameters<typeof stubOf>[2]>(port: Port) => stubOf(caller, machine, port);
-  const [release, workload, channel, jobs] = [stub('release'), stub('workload'), stub('channel'), stub('jobs')];
+  const [release, workload, channel] = [stub('release'), stub('workload'), stub('channel')];
   const agent = stub('agent');
   const copy = new PresenceCopy(caller, clock);
   const watched = new Map<string, WorkloadHandle>();
@@ -134,7 +135,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
       return speak(activation, ...args);
     };
 
-  const ports: Omit<RemotePorts, 'jobs'> = {
+  const ports: RemotePorts = {
     link: {
       standing: () => caller.standing(),
       onStanding: (listener) => caller.onStanding(listener),
@@ -196,6 +197,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
       relay?.reset();
     },
   };
-  const get = () => (caller.greeting()?.reads.includes('jobs.start') === true ? jobs : undefined);
-  return Object.defineProperty(ports, 'jobs', { enumerable: true, get });
+  for (const port of OPTIONAL_PORTS) {
+    const calls = stub(port);
+    const get = () => (caller.greeting()?.reads.some((method) => method.startsWith(`${port}.`)) ? calls : undefined);
+    Object.defineProperty(ports, port, { enumerable: true, get });
+  }
+  return ports;
 }

@@ -10,6 +10,8 @@ export interface CallSubject {
   readonly health?: HealthContract;
   readonly state?: StateContract | null;
   readonly route?: RouteContract;
+  /** Backup files and directories that the call reads or writes. */
+  readonly backups?: readonly (string | undefined)[];
 }
 
 export interface CallRow<Args extends readonly unknown[] = readonly unknown[], Answer = unknown> {

@@ -39,7 +39,7 @@ export function silence(judged: Judged): readonly Violation[] {
     });
 }
 
-const launches = ({ kind }: { readonly kind: string }): boolean => kind === 'restart' || kind === 'rollback';
+const launches = ({ kind }: { readonly kind: string }): boolean => ['restart', 'rollback', 'restore'].includes(kind);
 
 function chargesOf(world: World, target: string): number {
   const written = world.ledger.of('durable').flatMap(({ mutations }) => mutations);

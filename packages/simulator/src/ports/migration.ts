@@ -11,37 +11,38 @@ const LOOK_MS = 20;
 
 const backupOf = (grant: string): string => `/backups/${grant}`;
 
-/** The driver keeps its book of grants on disk. A run outlives the engine, and ends with its boot. */
+/** The driver records its grants on its machine's disk. A run outlives the engine, and ends when that machine boots. */
 export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
   const failureOf = ({ target, source }: Plan) => {
     const revision = Number(/\/(\d+)/.exec(world.refs.get(source.commit) ?? '')?.[1]);
     return revision >= MENDED ? undefined : shapes[target]?.migration?.fails;
   };
+  const bootOf = ({ plan }: MigrationGrant): string => world.bootOf(shapes[plan.target]?.machine ?? 'local');
   const nameOf = ({ release, epoch }: MigrationGrant): string => `${release} ${epoch}`;
-  const bookOf = ({ id }: MigrationGrant) => {
-    const book = world.migrations.get(id) ?? {};
-    world.migrations.set(id, book);
-    return book;
+  const useOf = ({ id }: MigrationGrant) => {
+    const use = world.migrations.get(id) ?? {};
+    world.migrations.set(id, use);
+    return use;
   };
   const end = (grant: MigrationGrant, outcome: MigrationEnd['outcome']): MigrationEnd => {
-    const [book, { target, state, transition }] = [bookOf(grant), grant.plan];
-    if (book.end !== undefined) return book.end;
+    const [use, { target, state, transition }] = [useOf(grant), grant.plan];
+    if (use.end !== undefined) return use.end;
     const found = grant.from.replace('-half-migrated', '');
     const reached = transition?.migrations[0]?.run === null ? found : (state?.schema ?? null);
     world.ledger.note({ kind: 'migration', target, step: 'ended', schema: outcome === 'succeeded' ? reached : null });
-    book.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
-    return book.end;
+    use.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
+    return use.end;
   };
   const begin = (grant: MigrationGrant): void => {
-    const book = bookOf(grant);
-    if (book.bootId !== undefined || book.isVoid === true) return;
-    const { bootId } = world.time;
-    book.bootId = bootId;
+    const use = useOf(grant);
+    if (use.bootId !== undefined || use.isVoid === true) return;
+    const bootId = bootOf(grant);
+    use.bootId = bootId;
     world.ledger.note({ kind: 'migration', target: grant.plan.target, step: 'began', grant: nameOf(grant) });
     const fails = failureOf(grant.plan);
     if (fails === 'hanging') return;
     world.time.after(RUN_MS, () => {
-      if (world.time.bootId === bootId) end(grant, fails === 'run' ? 'failed' : 'succeeded');
+      if (bootOf(grant) === bootId) end(grant, fails === 'run' ? 'failed' : 'succeeded');
     });
   };
   return {
@@ -54,23 +55,23 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     backUp: (grant) =>
       life.effect('back-up', () => {
         if (failureOf(grant.plan) === 'backup') return refused(refusal('backup-no-space', 'The disk is full.'));
-        const [book, file, { target }] = [bookOf(grant), backupOf(grant.id), grant.plan];
-        if (!book.isBackedUp)
+        const [use, file, { target }] = [useOf(grant), backupOf(grant.id), grant.plan];
+        if (!use.isBackedUp)
           world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: nameOf(grant), file });
-        book.isBackedUp = true;
+        use.isBackedUp = true;
         return ok({ file, digest: file });
       }),
     async run(grant) {
       await life.effect('begin-migration', () => begin(grant));
-      const book = bookOf(grant);
-      if (book.bootId === undefined) return refused(refusal('migration-failed', 'The grant is void.'));
-      while (book.end === undefined && book.bootId === world.time.bootId) await life.wait(LOOK_MS);
+      const use = useOf(grant);
+      if (use.bootId === undefined) return refused(refusal('migration-failed', 'The grant is void.'));
+      while (use.end === undefined && use.bootId === bootOf(grant)) await life.wait(LOOK_MS);
       return life.effect('end-migration', () => ok(end(grant, 'interrupted')));
     },
     revoke: (grant) =>
       life.effect('revoke-migration', () => {
-        bookOf(grant).isVoid = true;
-        return bookOf(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
+        useOf(grant).isVoid = true;
+        return useOf(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
       }),
   };
 }

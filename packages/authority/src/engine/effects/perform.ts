@@ -288,7 +288,12 @@ async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
-  if (effect.kind === 'replace-state') return machine.restore.replace({ ...effect.request, plan }, signal);
+  if (effect.kind === 'replace-state') {
+    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
+    // The agent refused the call itself, so its driver said nothing. An earlier call may have begun the exchange (I10).
+    const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
+    return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
+  }
   const request = { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true };
   const verified = await machine.restore.verify(request, signal);
   // On a new machine nothing has made the root. Only an operator's restore may, because it does not begin empty.

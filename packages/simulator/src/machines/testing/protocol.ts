@@ -108,9 +108,10 @@ export class ProtocolRun {
     // The world has one listener of each kind, and the agent outlives the daemon. The engine sets the observer's later.
     if (this.#agent === null) sim.time.after(0, () => this.#startAgent(given));
     else Object.assign(sim.world.listeners, this.#agent.listeners);
-    const { workload, channel, lease, route, link } = remote;
     const release = { ...remote.release, plan: raven.release.plan.bind(raven.release) };
-    return fleetOf(given, sim.shapes, { local, raven: { ...raven, release, workload, channel, lease, route, link } });
+    // Not a spread: the optional ports appear with the agent's greeting. The daemon's own part of a removal is local.
+    const own = { release: { value: release }, removal: { value: raven.removal } };
+    return fleetOf(given, sim.shapes, { local, raven: Object.create(remote, own) });
   }
 
   #startAgent(given: EnginePorts): void {
@@ -118,9 +119,9 @@ export class ProtocolRun {
     const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
     const ids = { fresh: (prefix: string) => `${prefix}-agent-${(this.#ids += 1)}` };
     const own = fakePorts(world, life, { shapes, clients, store: given.store, ids });
-    const { release, workload, channel, lease, route } = twoMachines(world, own).raven;
+    const { removal: _, ...drivers } = twoMachines(world, own).raven;
     const clock = { ...time.clock, monotonicMs: () => time.monotonicMs + AGENT_AHEAD_MS };
-    const ports = agentPortsOf({ release, workload, channel, lease, route });
+    const ports = agentPortsOf(drivers);
     const served = servePorts(ports, { clock, timers: own.timers });
     const answer: Callee['answer'] = async ({ method, args }, deps) => {
       const known = this.#calls[Number(args.at(-1))] ?? { isGivenUp: true, isBegun: false };

@@ -21,7 +21,7 @@ export function twoMachines(world: World, ports: EnginePorts): Record<'local' | 
     });
   };
   const [workloadOn, channelOn] = [shared(ports.workload), shared(ports.channel)];
-  const { release, lease, route, jobs, removal } = ports;
+  const { release, lease, route, jobs, removal, migration, restore } = ports;
   const on = (machine: string): MachinePorts => ({
     release,
     route,
@@ -36,6 +36,8 @@ export function twoMachines(world: World, ports: EnginePorts): Record<'local' | 
     },
     ...(jobs && { jobs }),
     ...(removal && { removal }),
+    ...(migration && { migration }),
+    ...(restore && { restore }),
   });
   return { local: on('local'), raven: on(RAVEN) };
 }
