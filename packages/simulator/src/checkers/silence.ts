@@ -2,7 +2,7 @@ import type { World } from '../world/world.ts';
 import { isCalmBut, isEveryBuildGood } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** A silence is an incident after a minute; the link and the incident book each take some seconds more. */
+/** A silence is an incident after a minute; the link and the incident list each take some seconds more. */
 const QUIET_MS = 60_000;
 export const SILENCE_TOLD_MS = 75_000;
 
@@ -21,7 +21,8 @@ export function silence(judged: Judged): readonly Violation[] {
         deeds.filter(({ activation }) => world.processes.get(activation)?.activation.target === target);
       const deaths = own(world.ledger.of('ended')).filter(({ asked }) => !asked).length;
       const orders = scenario.orders.filter((order) => order.target === target);
-      const asked = deploys.filter((one) => one.target === target).length + orders.filter(launches).length;
+      const deployments = deploys.filter((one) => one.target === target).length;
+      const asked = deployments + orders.filter(launches).length + restoresOf(judged, target);
       const started = own(world.ledger.of('started')).length;
       const isSpared = deaths > 0 || orders.some(({ kind }) => kind === 'cancel' || kind === 'expire');
       const failed = world.ledger
@@ -39,7 +40,14 @@ export function silence(judged: Judged): readonly Violation[] {
     });
 }
 
-const launches = ({ kind }: { readonly kind: string }): boolean => ['restart', 'rollback', 'restore'].includes(kind);
+const launches = ({ kind }: { readonly kind: string }): boolean => kind === 'restart' || kind === 'rollback';
+
+/** A restore stops the program and starts it again. Only an order that really replaced the state accounts for that. */
+function restoresOf({ world, scenario }: Judged, target: string): number {
+  const ordered = scenario.orders.filter((order) => order.target === target && order.kind === 'restore');
+  const done = world.ledger.of('migration').filter((deed) => deed.target === target && deed.step === 'put-back');
+  return Math.min(ordered.length, done.length);
+}
 
 function chargesOf(world: World, target: string): number {
   const written = world.ledger.of('durable').flatMap(({ mutations }) => mutations);

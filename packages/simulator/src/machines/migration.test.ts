@@ -9,8 +9,8 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
-import { COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
-import { RAVEN } from './testing/link.ts';
+import { apart, COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
+import { EPOCH_MS, RAVEN } from './testing/link.ts';
 import { MISHAPS, ProtocolRun } from './testing/protocol.ts';
 
 function migrating(migration: SimulatedMigration, behaviour: Behaviour = 'good', shape: TargetShape = THERE): Scenario {
@@ -21,13 +21,14 @@ function migrating(migration: SimulatedMigration, behaviour: Behaviour = 'good',
 
 const RESTORE: Scenario = { ...courseOf('none'), orders: [{ atMs: COMMAND_MS, kind: 'restore', target: 'app' }] };
 const ADMITTED = 'admitted good/2! backed-up began';
+const RESTORED = 'admitted good/1 put-back';
 const UNDONE = 'rolled-back good/1 backed-up began put-back';
 
 /** Each course, and how it must end whatever happens to the link. */
 const COURSES: readonly (readonly [name: string, Scenario, end: string])[] = [
   ['a migration', migrating({}), ADMITTED],
   ['a failed migration', migrating({ fails: 'run' }), UNDONE],
-  ['a restore', RESTORE, 'admitted good/1 put-back'],
+  ['a restore', RESTORE, RESTORED],
   ['an irreversible failure', migrating({ fails: 'run', irreversible: true }), 'operator-required backed-up began'],
   ['a migration that hangs', migrating({ fails: 'hanging' }), UNDONE],
   ['a candidate that cannot start', migrating({}, 'exits-at-start'), UNDONE],
@@ -82,6 +83,17 @@ for (const [name, scenario, expected] of COURSES.slice(0, EVERY_POINT ? undefine
     assert.deepEqual([wrong, runs.length > 0], [[], true]);
   });
 }
+
+test('I10: a silence between a restore and its restart is not charged as a failed restart', async () => {
+  const { sim, network } = apart(RESTORE);
+  await sim.run();
+  const points = network.points.filter(({ atMs }) => atMs >= EPOCH_MS + COMMAND_MS);
+  const names = points.map(({ name }) => name);
+  const point = names.indexOf('before check', names.indexOf('after replace')) + 1;
+  assert.ok(point > 0);
+  const report = await runApart({ ...RESTORE, cuts: [{ ...LONG_CUT, atMs: COMMAND_MS, point }] });
+  assert.equal(endOf(report), RESTORED);
+});
 
 test('I6: a run that a reboot of its machine interrupts is undone, and is not started again', async () => {
   const cut = { atMs: COMMAND_MS + 300, forMs: 100, noticedAfterMs: 0, meanwhile: 'reboot-there' } as const;

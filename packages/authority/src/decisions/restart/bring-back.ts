@@ -53,7 +53,12 @@ function* restart(
   const excuse = excuseOf(e, replica, cause);
   const free = record.broughtBack === excuse ? null : excuse;
   yield* passHold(e, record, lost);
-  const isSilent = unheard(e) !== null;
+  const silent = unheard(e);
+  const isSilent = silent !== null;
+  // A restore stopped it on purpose. Nothing has failed, so the wait for the machine is not charged (I10).
+  if (isSilent && free !== null && isStoppedByRestore(e.target)) {
+    return rest({ concerns: [{ code: 'admitted-process-lost', detail: lost }], wait: awaitMachine(silent) });
+  }
   if (free === null || isSilent) yield* awaitBackOff(e, record, lost);
   // An attempt that finds no agent is charged like any that fails.
   if (isSilent) return saveRecord({ ...record, ...charge(record, e.now), anchor: e.now });
