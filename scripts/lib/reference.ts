@@ -1,6 +1,7 @@
 import { type Command, commandLine } from '../../tests/house/lib/surface/commands.ts';
 import { fileSchemas, imported } from '../../tests/house/lib/surface/files.ts';
 import { apiSections } from './reference-api.ts';
+import { combinationSections } from './reference-combinations.ts';
 import { code, keysOf, keyTable, type Schema, table } from './reference-keys.ts';
 
 const NOTATION = `
@@ -65,6 +66,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'docs/reference/binding.md': file('Binding keys', '[The binding](../binding.md)', binding),
     'docs/reference/fleet.md': file('Fleet keys', '[The fleet directory](../fleet.md)', fleet),
     'docs/reference/policy.md': file('Policy keys', '[Rollouts](../rollouts.md#the-policy-file)', policy),
+    'docs/reference/combinations.md': page('What combines', ...combinationSections()),
     'docs/reference/ladder.md': page(
       'Ladder keys',
       `[The ladder](../ladder.md) says what each key means.${NOTATION}`,

@@ -6,7 +6,7 @@ import { type Binding, type BuildShelf, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import { whyOnlyHere } from './machines/refusals.ts';
+import { whyMachineRefuses } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
 /** Builds as the API speaks of them: what is sealed here, and what goes to other fleets or comes from them. */
@@ -32,7 +32,7 @@ export function buildParts(
       const record = isDigest(name) ? await sealedHere(name) : null;
       const dossier = record === null ? null : await dossierOf(store, record.incarnation);
       if (dossier === null) return unknown(name);
-      const elsewhere = whyOnlyHere(context, dossier.plan, 'a build can be exported');
+      const elsewhere = whyMachineRefuses(context, dossier.plan, 'export');
       if (elsewhere !== null) return refused(elsewhere);
       const { release } = dossier.record;
       const exported = await shelf.export({ release, plan: dossier.plan }, join(directories.cache, 'exports'));

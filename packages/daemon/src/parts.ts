@@ -43,8 +43,9 @@ import { rotateSigner } from './keys/rotation.ts';
 import { readLadder, runCommand } from './ladder.ts';
 import { whoseLog } from './logs/whose-log.ts';
 import { attendedElsewhere, plannedUser } from './machines/attended.ts';
+import { combinationChecks } from './machines/combinations-check.ts';
 import { logsWhereTheyAre } from './machines/logs.ts';
-import { whyBoundElsewhere, whyOnlyHere } from './machines/refusals.ts';
+import { placesOfMachine, whyBoundMachineRefuses, whyMachineRefuses } from './machines/refusals.ts';
 import { firstLink } from './observer/first-link.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
@@ -221,8 +222,7 @@ export function apiParts(
       workload: drivers.workload,
       engine,
       admitted: (target) => admittedDossier(store, target),
-      whyNot: async (plan) =>
-        whyOnlyHere(context, plan, 'idunn exec works') ?? engine.whyStateGone(plan.target, plan.state),
+      whyNot: async (plan) => whyMachineRefuses(context, plan, 'exec') ?? engine.whyStateGone(plan.target, plan.state),
       permit: (build) => engine.releases.permit(build),
       onFault: (fault) => context.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
@@ -253,7 +253,7 @@ export function apiParts(
     },
     async createKey(target) {
       await fleet.read(target);
-      const why = whyBoundElsewhere(context, target, 'idunn key create works');
+      const why = whyBoundMachineRefuses(context, target, 'key create');
       return why === null ? keyAnswer(target, await keyring.create(target)) : refused(why);
     },
     rotateKey: (target, requester) => rotateSigner(context, target, requester),
@@ -276,7 +276,7 @@ const keysElsewhere = ({ machines }: DaemonContext): KeyAnswer[] =>
 
 /** What only the daemon can look at. */
 async function doctorChecks(
-  { store, machine, directories, fleet }: DaemonContext,
+  { store, machine, machines, directories, fleet }: DaemonContext,
   drivers: Drivers,
 ): Promise<DoctorCheck[]> {
   const history = await store.verifyHistory().then(
@@ -322,6 +322,7 @@ async function doctorChecks(
     await readerCheck(machine, fleet.last.fleet, drivers.source),
     forwardedCheck(own),
     separationCheck(machine, own),
+    ...combinationChecks(fleet.last.fleet, (name) => placesOfMachine({ machines }, name)),
   ];
 }
 

@@ -1,3 +1,4 @@
+export { runsOnWindows } from '@idunn/release';
 export { createWindowsRunner } from './build/runner/windows.ts';
 export { createWindowsDriver } from './runtime/windows/driver.ts';
 export { findWindowsProgram } from './runtime/windows/find-program.ts';
@@ -10,4 +11,3 @@ export {
   schedulerIn,
   taskState,
 } from './runtime/windows/tasks.ts';
-export { runsOnWindows } from './runtime/windows/unable.ts';

@@ -173,9 +173,21 @@ export {
   type AuthorizationStore as AuthorizationBook,
   createAuthorizationStore as createAuthorizationBook,
 } from './authorization/store.ts';
+export { type RefusedCell, refusedCell } from './combinations/cells.ts';
+export { contradicts } from './combinations/contradictions.ts';
+export { FEATURES, type Feature } from './combinations/features.ts';
+export {
+  PLACES,
+  placesOfAgent,
+  placesOfBinding,
+  placesOfDrivers,
+  placesOfPlan,
+  type TargetPlace,
+} from './combinations/places.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
+export { runsOnWindows } from './plan/windows.ts';
 export type { DraftFile as Draft } from './service/draft.ts';

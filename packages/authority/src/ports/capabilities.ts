@@ -1,5 +1,5 @@
-import type { RouteContract } from '@idunn/release';
-import { type FleetPorts, machineFor } from './engine-ports.ts';
+import { placesOfAgent, type RouteContract, type TargetPlace } from '@idunn/release';
+import { type FleetPorts, type MachinePorts, machineFor } from './engine-ports.ts';
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';
 
@@ -38,3 +38,7 @@ export function capabilitiesFor(
     checksReleases: release.check !== undefined,
   };
 }
+
+/** The columns of the table of combinations that hold for a machine. Only an agent on Windows cannot gate a start. */
+export const placesOf = ({ link, workload }: MachinePorts): readonly TargetPlace[] =>
+  link === undefined ? [] : placesOfAgent(workload.capabilities?.canGate === false ? 'windows' : 'linux');

@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { AdoptionRequest, AdoptionResults } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { whyBoundElsewhere, whyOnlyHere } from '../machines/refusals.ts';
+import { whyBoundMachineRefuses, whyMachineRefuses } from '../machines/refusals.ts';
 import type { AdoptionDeps } from './deps.ts';
 import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
 import { releaseRoute, returnState } from './move-out.ts';
@@ -16,8 +16,8 @@ export async function act(
   const { context, engine } = deps;
   const { target } = request;
   const elsewhere =
-    whyBoundElsewhere(context, target, 'idunn adopt works') ??
-    whyOnlyHere(context, { target, machine: engine.machineOf(target) }, 'idunn adopt works');
+    whyBoundMachineRefuses(context, target, 'adopt') ??
+    whyMachineRefuses(context, { target, machine: engine.machineOf(target) }, 'adopt');
   if (elsewhere !== null) return refused(elsewhere);
   const view = await engine.target(target);
   const needsRest = request.action !== 'return' || !request.dryRun;

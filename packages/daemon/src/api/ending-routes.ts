@@ -3,7 +3,7 @@ import { fleetEndRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
-import { notAttached, notOnMachine } from '../machines/refusals.ts';
+import { notAttached } from '../machines/refusals.ts';
 import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
 import { removalQuery } from './queries.ts';
@@ -32,9 +32,8 @@ export async function checkCommand(
   if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
   const free = 'target' in command ? adoptions?.admit(command) : undefined;
   if (free?.ok === false) return free;
-  const machine = command.kind === 'restore' ? machines?.of(command.target)?.name : undefined;
-  if (machine !== undefined && 'target' in command)
-    return refused(notOnMachine(command.target, machine, 'restores work'));
+  const noRestore = command.kind === 'restore' ? machines?.whyRefused?.(command.target, 'restore') : null;
+  if (noRestore) return refused(noRestore);
   if (command.kind !== 'down' && command.kind !== 'remove') return known;
   if (command.target === OBSERVER_TARGET) return observerNeeded();
   // The engine answers a repeat, also when nothing is left of the target (I12).

@@ -1,8 +1,10 @@
 import type { Requester } from '@idunn/authority';
 import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine } from '@idunn/client';
 import { addMachineRequest, removeMachineRequest } from '@idunn/client/schemas';
+import type { Refusal } from '@idunn/kernel';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
+import type { MachineCommand } from '../machines/refusals.ts';
 import { readBody, send } from './answer.ts';
 import { whoAsks } from './requester.ts';
 
@@ -13,6 +15,8 @@ export interface MachineParts {
   remove(name: string, options: { readonly destroyed: boolean }, by: Requester): Promise<Outcome<MachineRemoval>>;
   /** `null` for a target of the daemon's own machine. */
   of(target: string): TargetMachine | null;
+  /** Why the target's machine refuses a command; `null` if it does not. */
+  whyRefused?(target: string, command: MachineCommand): Refusal | null;
   /** Told whenever the state of a machine changes. */
   onChange(listener: () => void): void;
 }

@@ -6,7 +6,7 @@ import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { whyOnlyHere } from '../machines/refusals.ts';
+import { whyMachineRefuses } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';
 
@@ -154,7 +154,7 @@ export class BackupKeeper {
     const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
     if (!planned.ok) return planned;
     const { plan } = planned.value;
-    const elsewhere = whyOnlyHere(this.#context, plan, 'backups and restores work');
+    const elsewhere = whyMachineRefuses(this.#context, plan, 'backup');
     if (elsewhere !== null) return refused(elsewhere);
     const { state } = plan;
     return state === null

@@ -4,7 +4,7 @@ import { keyAnswer } from '@idunn/drivers';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { whyBoundElsewhere } from '../machines/refusals.ts';
+import { whyBoundMachineRefuses } from '../machines/refusals.ts';
 import { signerInUse } from './retirement.ts';
 
 /**
@@ -28,7 +28,7 @@ export async function rotateSigner(
   }
   const reading = await admitBindings(context, target);
   if (!reading.ok) return reading;
-  const elsewhere = whyBoundElsewhere(context, target, 'idunn key rotate works');
+  const elsewhere = whyBoundMachineRefuses(context, target, 'key rotate');
   if (elsewhere !== null) return refused(elsewhere);
   if (reading.value.fleet.bindings.get(target)?.binding.signer !== undefined) {
     const remedy = 'Leave signer.public_key out of the binding, and run idunn key rotate again.';

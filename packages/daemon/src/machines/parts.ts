@@ -7,6 +7,7 @@ import type { DaemonContext } from '../context.ts';
 import { listRecords } from '../records.ts';
 import type { Agents } from './agents.ts';
 import type { MachineRecord } from './record.ts';
+import { whyMachineRefuses } from './refusals.ts';
 
 /** Removed ones count too. */
 const MACHINES_LIMIT = 1_000;
@@ -140,6 +141,8 @@ export function machineParts(
       const record = agents.running === null ? null : machines.entry(engine.machineOf(target));
       return record === null ? null : stateOf(record);
     },
+
+    whyRefused: (target, command) => whyMachineRefuses(context, { target, machine: engine.machineOf(target) }, command),
 
     onChange: (listener) => agents.onChange(listener),
   };

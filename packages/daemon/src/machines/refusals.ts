@@ -1,5 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Feature, placesOfAgent, refusedCell, type TargetPlace } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 export function notAttached(machine: string): Refusal {
@@ -21,20 +22,48 @@ export function asRefused(fault: unknown): Outcome<never> {
   return refused(why);
 }
 
-export const notOnMachine = (target: string, machine: string, what: string): Refusal =>
-  refusal('not-on-machine', `${target} is on ${machine}, and ${what} only on the daemon’s own machine.`);
+/** The commands that a machine can refuse, each with its row of the table and its words in the refusal. */
+const COMMANDS = {
+  adopt: ['adopt', 'idunn adopt works'],
+  backup: ['backup', 'backups and restores work'],
+  restore: ['backup', 'restores work'],
+  exec: ['exec', 'idunn exec works'],
+  export: ['export', 'a build can be exported'],
+  push: ['export', 'a release can be pushed'],
+  'key create': ['keys', 'idunn key create works'],
+  'key rotate': ['keys', 'idunn key rotate works'],
+} as const satisfies Record<string, readonly [Feature, string]>;
 
-/** For what works on this machine's disk only. A path of the same name here is not the target's. */
-export function whyOnlyHere(
-  { machines }: Pick<DaemonContext, 'machines'>,
-  { target, machine }: { readonly target: string; readonly machine: string },
-  what: string,
-): Refusal | null {
-  return machines.entry(machine) === null ? null : notOnMachine(target, machine, what);
+export type MachineCommand = keyof typeof COMMANDS;
+type Machines = { readonly machines: Pick<DaemonContext['machines'], 'entry'> };
+
+/** The columns of the table of combinations that hold for a machine. The daemon's own has none. */
+export function placesOfMachine({ machines }: Machines, machine: string): readonly TargetPlace[] {
+  const entry = machines.entry(machine);
+  return entry === null ? [] : placesOfAgent(entry.greeting?.platform);
 }
 
-/** The same by the binding as it was last read. */
-export function whyBoundElsewhere(context: Pick<DaemonContext, 'machines' | 'fleet'>, target: string, what: string) {
+/** Why the table refuses a command on the target's machine; `null` if it does not. */
+export function whyMachineRefuses(
+  context: Machines,
+  { target, machine }: { readonly target: string; readonly machine: string },
+  command: MachineCommand,
+): Refusal | null {
+  const [feature, what] = COMMANDS[command];
+  const cell = refusedCell(feature, placesOfMachine(context, machine));
+  if (cell === null) return null;
+  const where = cell.place === 'windows' ? 'Linux' : 'the daemon’s own machine';
+  return refusal('not-on-machine', `${target} is on ${machine}, and ${what} only on ${where}.`, {
+    remedy: cell.wayOut,
+  });
+}
+
+/** The same for the machine that the target's binding named when it was last read. */
+export function whyBoundMachineRefuses(
+  context: Machines & Pick<DaemonContext, 'fleet'>,
+  target: string,
+  command: MachineCommand,
+): Refusal | null {
   const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node;
-  return machine === undefined ? null : whyOnlyHere(context, { target, machine }, what);
+  return machine === undefined ? null : whyMachineRefuses(context, { target, machine }, command);
 }

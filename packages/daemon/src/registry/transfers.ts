@@ -18,7 +18,7 @@ import {
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { whyOnlyHere } from '../machines/refusals.ts';
+import { whyMachineRefuses } from '../machines/refusals.ts';
 import { builtLast } from '../verify/dossier.ts';
 
 export type PackageTransfers = ReturnType<typeof packageTransfers>;
@@ -47,7 +47,7 @@ export function packageTransfers(context: DaemonContext, { packages, release, so
     const last = await builtLast(context.store, target);
     if (last === null) return refused(refusal('nothing-admitted', `${target} has no release that could be pushed.`));
     const { plan } = last;
-    const elsewhere = whyOnlyHere(context, plan, 'a release can be pushed');
+    const elsewhere = whyMachineRefuses(context, plan, 'push');
     if (elsewhere !== null) return refused(elsewhere);
     if (plan.package !== undefined) {
       const held = await packages.read(plan.package.digest);

@@ -1,5 +1,5 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
+import { placesOfDrivers, type RouteContract, refusedCell } from '@idunn/release';
 
 /** Why a route has no maintenance, or no access log; `null`: it has. */
 export function whyUnsupported(
@@ -13,8 +13,10 @@ export function whyUnsupported(
     feature === 'maintenance' ? `idunn down ${target} stops it.` : `idunn logs ${target} shows its own log.`;
   if (route === null) return not('it has no route', otherwise);
   if (route.protocol === 'tcp') return not('its route carries TCP, which has no requests', otherwise);
-  // In a region the router stands behind HAProxy. Maintenance is kept on one machine, so a move would end it.
-  if (route.inRegion === true) return feature === 'maintenance' ? not('it is a service of a region', otherwise) : null;
-  if (route.proxy === undefined) return null;
-  return not(`${route.proxy.driver} carries its route`, `Use the means of ${route.proxy.driver}. ${otherwise}`);
+  // In a region the router stands behind HAProxy, so the proxy's own limits do not apply.
+  const places = route.inRegion === true ? (['region'] as const) : placesOfDrivers(route.proxy?.driver);
+  const cell = refusedCell(feature === 'maintenance' ? feature : 'access-log', places);
+  if (cell === null) return null;
+  const why = cell.place === 'region' ? 'it is a service of a region' : `${route.proxy?.driver} carries its route`;
+  return not(why, `${cell.wayOut} ${otherwise}`);
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -12,8 +13,10 @@ export function checkFirewall(document: Document, { route, region }: Sections<Bi
   const not = (path: readonly string[], why: string): readonly ConfigFault[] => [
     faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`, document.place(['route', 'firewall'])),
   ];
-  if (region !== undefined) {
-    return not(['region'], 'every machine takes its requests, but route.firewall would open the port only at its home');
+  const cell = region === undefined ? null : refusedCell('firewall', ['region']);
+  if (cell !== null) {
+    const why = 'every machine takes its requests, but route.firewall would open the port only at its home';
+    return not(['region'], why).map((fault) => ({ ...fault, remedy: cell.wayOut }));
   }
   return (['listen', 'redirect'] as const).flatMap((field) => {
     const host = route[field]?.host;

@@ -1,5 +1,6 @@
 import { DIGEST_PATTERN } from '@idunn/kernel';
 import { z } from 'zod';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { isRepository, REPOSITORY_FORM, TAG_PATTERN } from '../package/reference.ts';
@@ -11,10 +12,7 @@ export const packageShape = {
   digest: z.string().regex(DIGEST_PATTERN, 'sha256: and 64 hexadecimal digits').optional(),
 } as const;
 
-const UNUSABLE = {
-  prebuilt: 'a package brings the artifacts',
-  region: 'a service from a package cannot move between the machines of a region',
-};
+const IMMOVABLE = 'region: a service from a package cannot move between the machines of a region';
 
 /** A source is a package or commits, and has the fields of only one. */
 export function checkPackage(document: Document): readonly ConfigFault[] {
@@ -30,10 +28,12 @@ export function checkPackage(document: Document): readonly ConfigFault[] {
     const idle = fields.filter(isOwn).map((field) => not(['source', field], 'there is no source.package'));
     return 'minimum_revision' in source ? idle : [...idle, missing('minimum_revision')];
   }
+  const inRegion = 'region' in document.value ? refusedCell('package', ['region']) : null;
   return [
     ...fields.flatMap((field) => (isOwn(field) ? [] : not(['source', field], 'it is for commits, not for a package'))),
     ...('tag' in source || 'digest' in source ? [] : [missing('tag', ': a package needs a tag or a digest')]),
     ...('tag' in source && 'digest' in source ? [not(['source', 'tag'], 'there is a digest; name only one')] : []),
-    ...Object.entries(UNUSABLE).flatMap(([table, why]) => (table in document.value ? not([table], why) : [])),
+    ...('prebuilt' in document.value ? [not(['prebuilt'], 'a package brings the artifacts')] : []),
+    ...cellFaults(inRegion, document, ['region'], 'invalid-value', IMMOVABLE),
   ];
 }

@@ -1,3 +1,4 @@
+import { refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
@@ -7,6 +8,7 @@ import type { Binding, BindingShape } from './schema.ts';
 export const isStaticBinding = ({ workload }: Pick<Sections<BindingShape>, 'workload'>): boolean =>
   workload?.driver === 'static-release';
 
+const NO_PROCESS = 'a static release has no process that it could apply to; take it out';
 const OF_SITE = ['release_root', 'current_link', 'carry', 'keep_assets'] as const;
 const OF_PROCESS = [
   'replicas',
@@ -25,7 +27,6 @@ const OF_PROCESS = [
   'continuity',
   'process',
   'rehearsal',
-  'region',
 ] as const;
 const OF_WORKLOAD = ['single_process', 'user', 'alternate_user', 'group'] satisfies (keyof Binding['workload'])[];
 
@@ -42,7 +43,9 @@ export function checkStaticBinding(document: Document, binding: Sections<Binding
   const faults = [
     ...OF_PROCESS.filter((field) => Object.hasOwn(document.value, field)).map((field) => [field]),
     ...OF_WORKLOAD.filter(written).map((field) => ['workload', field]),
-  ].map((path) => not(path, 'a static release has no process that it could apply to; take it out'));
+  ].map((path) => not(path, NO_PROCESS));
+  const cell = Object.hasOwn(document.value, 'region') ? refusedCell('static', ['region']) : null;
+  if (cell !== null) faults.push({ ...not(['region'], NO_PROCESS), remedy: cell.wayOut });
   if (route?.protocol === 'tcp') faults.push(not(['route', 'protocol'], 'a static release is served over http'));
   if (route?.sticky) faults.push(not(['route', 'sticky'], 'a static release has no replicas; take it out'));
   if (/^\.|\//.test(workload.carry?.destination ?? '')) {

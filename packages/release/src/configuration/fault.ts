@@ -18,6 +18,8 @@ export interface ConfigFault extends ConfigLocation {
   readonly message: string;
   /** The line of the other file, or of the same one, that the fault disagrees with. */
   readonly related?: ConfigLocation;
+  /** The way out. It becomes the refusal's remedy, and is no part of the fault's JSON. */
+  readonly remedy?: string;
 }
 
 /**
@@ -48,7 +50,9 @@ export function faultsRefusal(faults: readonly ConfigFault[]): Refusal {
   const shown = faults.slice(0, FAULT_LIMIT).map(faultJson);
   const where = `${first.file}:${first.line}:${first.column}: ${first.message}`;
   const reason = faults.length === 1 ? `${where}.` : `${faults.length} faults, the first at ${where}.`;
-  return refusal(same ? first.code : 'configuration-invalid', reason, { detail: { faults: shown } });
+  const remedies = new Set(faults.map(({ remedy }) => remedy));
+  const remedy = remedies.has(undefined) ? {} : { remedy: [...remedies].join(' ') };
+  return refusal(same ? first.code : 'configuration-invalid', reason, { ...remedy, detail: { faults: shown } });
 }
 
 export const refusedFaults = (faults: readonly ConfigFault[]): Outcome<never> => refused(faultsRefusal(faults));
@@ -85,6 +89,6 @@ function excerpt({ line, column, text }: ConfigLocation): string[] {
 const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '·');
 
 /** Plain JSON: an absent `related` is left out. */
-function faultJson({ related, ...fault }: ConfigFault) {
+function faultJson({ related, remedy: _, ...fault }: ConfigFault) {
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };
 }

@@ -1,6 +1,9 @@
 import { slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import type { Feature } from '../combinations/features.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
@@ -61,11 +64,41 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   checkService(asked, bound, not);
   if (recipe.static_release === undefined) checkPlaces(asked, bound, not, faults);
   checkProtocol(asked, bound, not);
+  faults.push(...checkDrivers(asked, bound));
   for (const measure of ['memory_bytes', 'processes', 'open_files', 'cpu_millis'] as const) {
     const least = recipe.capacity[measure];
     const limit = binding.limits[measure];
     if (least === undefined || limit === undefined || least <= limit) continue;
     not(['capacity', measure], ['limits', measure], `the recipe needs ${least}, limits.${measure} grants ${limit}`);
+  }
+  return faults;
+}
+
+/** What the service asks for and the table refuses for the binding's drivers. */
+function checkDrivers({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
+  const { service } = recipe;
+  const { workload, route } = bound.binding;
+  const places = placesOfDrivers(workload.driver, service?.routed === true ? route?.driver : undefined);
+  const refuse = (feature: Feature, at: Path, grant: Path, message: string, code: ConfigFault['code']) =>
+    cellFaults(refusedCell(feature, places), document, at, code, message, bound.document.place(grant));
+  const byProxy = (feature: Feature, field: string, message: string) =>
+    refuse(feature, ['service', field], ['route', 'driver'], message, 'not-admitted');
+  const proxy = `"${route?.driver}"`;
+  const faults: ConfigFault[] = [];
+  if (allowedCompiled(recipe, bound.binding).length > 0) {
+    const message = `compiled files with the driver "${workload.driver}": not yet supported`;
+    const grant = ['interpreter', service?.interpreter ?? '', 'compile'];
+    faults.push(...refuse('compiled', ['compiled', 0], grant, message, 'feature-not-yet-supported'));
+  }
+  if (service?.protocol === 'h2c') {
+    faults.push(...byProxy('h2c', 'protocol', `the service speaks h2c, and the driver ${proxy} does not`));
+  }
+  if (service?.socket === true) {
+    faults.push(...byProxy('socket', 'socket', `the service has a Unix socket, and ${proxy} needs a port`));
+  }
+  if (service?.port !== undefined) {
+    const message = `${proxy} cannot reach a port inside a container; leave service.port out, and listen on PORT`;
+    faults.push(...byProxy('container-port', 'port', message));
   }
   return faults;
 }
@@ -85,10 +118,6 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
   }
   checkSealedInterpreter(recipe, binding, not);
   checkBecomes(recipe, binding, not);
-  if (allowedCompiled(recipe, binding).length > 0 && binding.workload.driver !== 'process') {
-    const message = `compiled files with the driver "${binding.workload.driver}": not yet supported`;
-    not(['compiled', 0], ['interpreter', service.interpreter ?? '', 'compile'], message, 'feature-not-yet-supported');
-  }
   const declared = {
     state: recipe.state?.store.map((store) => store.id) ?? [],
     artifacts: recipe.artifact.map((artifact) => artifact.id),
@@ -187,18 +216,8 @@ function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument,
   const asked = recipe.service?.protocol;
   if (recipe.service?.routed !== true || asked === undefined || binding.route === undefined) return;
   const { protocol, driver } = binding.route;
-  if (asked === 'h2c' && rulesOf(binding.route)?.speaksH2c === false) {
-    not(['service', 'protocol'], ['route', 'driver'], `the service speaks h2c, and the driver "${driver}" does not`);
-  }
-  if (recipe.service.socket === true && rulesOf(binding.route)?.needsPort === true) {
-    not(['service', 'socket'], ['route', 'driver'], `the service has a Unix socket, and "${driver}" needs a port`);
-  }
-  if (recipe.service.port !== undefined && rulesOf(binding.route)?.needsPort === true) {
-    const message = `"${driver}" cannot reach a port inside a container; leave service.port out, and listen on PORT`;
-    not(['service', 'port'], ['route', 'driver'], message);
-  }
-  if (asked === 'h2c' && driver === 'haproxy' && binding.region !== undefined) {
-    not(['service', 'protocol'], ['route', 'driver'], 'the service speaks h2c, and in a region "haproxy" does not');
+  if (asked === 'h2c' && binding.region !== undefined && rulesOf(binding.route)?.lacksH2cInRegion === true) {
+    not(['service', 'protocol'], ['route', 'driver'], `the service speaks h2c, and in a region "${driver}" does not`);
   }
   if (asked === protocol || (asked === 'h2c' && protocol === 'http')) return;
   not(

@@ -1,5 +1,6 @@
 import type { Evidence } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { placesOfAgent } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
@@ -11,6 +12,7 @@ import { checkSteward } from './check-steward.ts';
 import { type HostFacts, hostProgramsOf } from './host-facts.ts';
 import { checkIdentity } from './identity.ts';
 import { overlap, problem } from './lineages.ts';
+import { checkBindingForAgent } from './other-machine.ts';
 import { checkPathShapes } from './path-shapes.ts';
 import { checkRegion } from './region.ts';
 
@@ -25,6 +27,9 @@ export function checkHost(
   // The machine's answers about a path of the other system mean nothing.
   const misshapen = checkPathShapes(bound, host);
   if (misshapen.length > 0) return [...checkNode(bound, machine), ...misshapen];
+  // What every agent refuses was checked before the machine was asked. Only its answer shows the platform.
+  const refused = host.platform === undefined ? [] : checkBindingForAgent(bound, placesOfAgent(host.platform));
+  if (refused.length > 0) return refused;
   return [
     ...checkNode(bound, machine),
     ...checkPrograms(bound, host),

@@ -1,5 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
@@ -47,16 +49,11 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
       }
     });
   }
-  if (binding.region !== undefined && isRelated(recipe)) {
-    const at = recipe.dependency.length > 0 ? ['dependency', 0] : [recipe.ordering ? 'ordering' : 'conflicts'];
-    not(
-      at,
-      ['region'],
-      'dependencies, ordering and conflicts in a region: not yet supported',
-      'feature-not-yet-supported',
-    );
-  }
-  return faults;
+  const cell = isRelated(recipe) ? refusedCell('dependencies', placesOfBinding(binding)) : null;
+  const at = recipe.dependency.length > 0 ? ['dependency', 0] : [recipe.ordering ? 'ordering' : 'conflicts'];
+  const message = 'dependencies, ordering and conflicts in a region: not yet supported';
+  const grant = cell === null ? undefined : bound.document.place(['region']);
+  return [...faults, ...cellFaults(cell, document, at, 'feature-not-yet-supported', message, grant)];
 }
 
 export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>

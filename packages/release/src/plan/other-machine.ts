@@ -1,7 +1,10 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference } from '../binding/secrets.ts';
-import { faultAt } from '../configuration/document.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import type { Feature } from '../combinations/features.ts';
+import { placesOfAgent, type TargetPlace } from '../combinations/places.ts';
+import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
@@ -12,42 +15,80 @@ import { writableAsked } from '../recipe/check-writable.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
-const UNSUPPORTED: readonly Unsupported[] = [
-  { at: ['workload', 'driver'], when: (driver) => driver === 'static-release', feature: 'static releases' },
-  { at: ['workload', 'driver'], when: isNot('process', 'static-release'), feature: 'process managers and containers' },
-  { at: ['runner', '*', 'kind'], when: (kind) => kind === 'container', feature: 'build steps in containers' },
-  { at: ['runner', '*', 'kind'], when: (kind) => kind === 'dockerfile', feature: 'builds of a Dockerfile' },
-  { at: ['replicas'], when: isNot(1), feature: 'replicas' },
-  { at: ['region'], feature: 'services of a region' },
-  { at: ['tenant'], feature: 'targets of a tenant' },
-  { at: ['steward'], feature: 'stewards' },
-  { at: ['prebuilt'], feature: 'prebuilt artifacts' },
-  { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' },
-  { at: ['source', 'builders', 0], feature: 'builds of other fleets' },
-  { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' },
-  { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' },
-  ...['on_deploy', 'root', 'schedule'].map((field) => ({
-    at: ['state', `backup_${field}`],
-    when: isNot(false),
-    feature: 'backups',
-  })),
-  {
-    at: ['external_capability', '*', 'endpoint'],
-    when: (endpoint) => isLoopback(String(endpoint).replace(/^\[|\]?:\d+$/g, '')),
-    feature: 'providers on loopback, which the daemon cannot probe,',
-  },
+/** Where a file asks for a feature. `feature` is its name in the released message. */
+type Use = readonly [row: Feature, use: Unsupported];
+
+const is = (wanted: string) => (value: unknown) => value === wanted;
+const isOnLoopback = (endpoint: unknown): boolean => isLoopback(String(endpoint).replace(/^\[|\]?:\d+$/g, ''));
+
+const IN_BINDING: readonly Use[] = [
+  ['static', { at: ['workload', 'driver'], when: is('static-release'), feature: 'static releases' }],
+  ...(['systemd', 'container', 'nomad'] as const).map(
+    (row): Use => [row, { at: ['workload', 'driver'], when: is(row), feature: 'process managers and containers' }],
+  ),
+  ['container-steps', { at: ['runner', '*', 'kind'], when: is('container'), feature: 'build steps in containers' }],
+  ['dockerfile', { at: ['runner', '*', 'kind'], when: is('dockerfile'), feature: 'builds of a Dockerfile' }],
+  ['replicas', { at: ['replicas'], when: isNot(1), feature: 'replicas' }],
+  ['region', { at: ['region'], feature: 'services of a region' }],
+  ['tenant', { at: ['tenant'], feature: 'targets of a tenant' }],
+  ['steward', { at: ['steward'], feature: 'stewards' }],
+  ['prebuilt', { at: ['prebuilt'], feature: 'prebuilt artifacts' }],
+  ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],
+  ['builders', { at: ['source', 'builders', 0], feature: 'builds of other fleets' }],
+  ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
+  ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
+  ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
+  ['backup', { at: ['state', 'backup_root'], feature: 'backups' }],
+  ['backup', { at: ['state', 'backup_schedule'], feature: 'backups' }],
+  [
+    'loopback-provider',
+    {
+      at: ['external_capability', '*', 'endpoint'],
+      when: isOnLoopback,
+      feature: 'providers on loopback, which the daemon cannot probe,',
+    },
+  ],
 ];
 
-const onMachine = (features: readonly Unsupported[], node: string): readonly Unsupported[] =>
-  features.map((one) => ({ ...one, feature: `${one.feature} on another machine (${node})` }));
+/** These are checked only on a machine that can have a route at all. */
+const IN_ROUTE: readonly Use[] = [
+  ['haproxy', { at: ['route', 'driver'], when: is('haproxy'), feature: 'routes through HAProxy' }],
+  ['nginx', { at: ['route', 'driver'], when: isNot('router', 'haproxy'), feature: 'routes through nginx' }],
+  ['acme', { at: ['route', 'tls', 'acme'], when: isNot(false), feature: 'certificates by ACME' }],
+  ['firewall', { at: ['route', 'firewall'], when: isNot(false), feature: 'firewall rules' }],
+  ['access-log', { at: ['route', 'access_log'], when: isNot(false), feature: 'access logs' }],
+];
 
-/** What a binding asks that no agent can do. None of it needs the machine or the source (F1). */
-export function checkBindingForAgent({ binding, document }: BindingDocument): readonly ConfigFault[] {
+const IN_RECIPE: readonly Use[] = [
+  ['contracts', { at: ['contract', 0], feature: 'contracts' }],
+  ['release-command', { at: ['release_command'], feature: 'release commands' }],
+];
+
+function refusedUses(
+  document: Document,
+  uses: readonly Use[],
+  node: string,
+  places: readonly TargetPlace[],
+): ConfigFault[] {
+  return uses.flatMap(([row, use]) => {
+    const cell = refusedCell(row, places);
+    if (cell === null) return [];
+    const faults = unsupportedFaults(document, [{ ...use, feature: `${use.feature} on another machine (${node})` }]);
+    return faults.map((fault) => ({ ...fault, remedy: cell.wayOut }));
+  });
+}
+
+/** What a binding asks for and its agent cannot do. None of it needs the source (F1). */
+export function checkBindingForAgent(
+  { binding, document }: BindingDocument,
+  places = placesOfAgent(),
+): readonly ConfigFault[] {
   const { node, source, route, secret } = binding;
-  const faults = [...unsupportedFaults(document, onMachine(UNSUPPORTED, node))];
-  if (route !== undefined) {
-    faults.push(faultAt(document, ['route'], 'route-on-machine', `a target on ${node} can have no [route]`));
-  }
+  const noRoute = route === undefined ? null : refusedCell('route', places);
+  const faults = [
+    ...refusedUses(document, noRoute === null ? [...IN_BINDING, ...IN_ROUTE] : IN_BINDING, node, places),
+    ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a target on ${node} can have no [route]`),
+  ];
   for (const { deploy_key: key, token } of [source, ...source.submodule]) {
     const name = (key ?? token)?.secret;
     if (name === undefined || (secret[name]?.file ?? secret[name]?.command) === undefined) continue;
@@ -57,7 +98,7 @@ export function checkBindingForAgent({ binding, document }: BindingDocument): re
   return faults;
 }
 
-/** What only the compiled plan shows. */
+/** What only the recipe and the compiled plan show. Only an agent on Windows cannot gate a start. */
 export function checkPlanForAgent(
   plan: AnyPlan,
   asked: RecipeDocument,
@@ -65,22 +106,23 @@ export function checkPlanForAgent(
   canGate: boolean,
 ): readonly ConfigFault[] {
   const { node } = binding;
-  const faults = [
-    ...unsupportedFaults(asked.document, onMachine([{ at: ['contract', 0], feature: 'contracts' }], node)),
-  ];
+  const places = placesOfAgent(canGate ? 'linux' : 'windows');
+  const faults = refusedUses(asked.document, IN_RECIPE, node, places);
+  const refuse = (row: Feature, file: Document, at: Path, message: string): void =>
+    void faults.push(...cellFaults(refusedCell(row, places), file, at, 'feature-not-yet-supported', message));
   const secrets = withCommandSecrets(plannedSecrets(plan));
   for (const name of new Set(secrets.flatMap((one) => ('storedFor' in one ? [one.name] : [])))) {
     const message = `${name} is a stored secret, and those never leave this machine: name a file on ${node}`;
-    faults.push(faultAt(document, placeOfSecret(binding, name), 'feature-not-yet-supported', message));
+    refuse('stored-secret', document, placeOfSecret(binding, name), message);
   }
-  const [writable] = canGate ? [] : writableAsked(asked.recipe);
+  const [writable] = writableAsked(asked.recipe);
   if (writable !== undefined) {
     const message = `${fieldName(writable.at)} needs a mount namespace of Linux, and ${node} has none`;
-    faults.push(faultAt(asked.document, writable.at, 'feature-not-yet-supported', message));
+    refuse('writable', asked.document, writable.at, message);
   }
-  if (!canGate && !isStaticPlan(plan) && startKindOf(plan) === 'gated') {
+  if (!isStaticPlan(plan) && startKindOf(plan) === 'gated') {
     const message = `an attended program with state needs a rehearsal and a gated start, and ${node} has neither`;
-    faults.push(faultAt(document, ['state'], 'feature-not-yet-supported', message));
+    refuse('gated', document, ['state'], message);
   }
   return faults;
 }

@@ -1,5 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -11,9 +12,10 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
   if (binding.target === 'observer') {
     return [faultAt(document, ['region'], 'service-immovable', 'region: every machine has an observer of its own')];
   }
-  if (binding.signer !== undefined) {
+  const cell = binding.signer === undefined ? null : refusedCell('signer', ['region']);
+  if (cell !== null) {
     const message = 'region: [signer] names a key of this machine, and every machine has a signer of its own';
-    return [faultAt(document, ['region'], 'service-immovable', message, document.place(['signer']))];
+    return cellFaults(cell, document, ['region'], 'service-immovable', message, document.place(['signer']));
   }
   if (fleet.region !== undefined) return [];
   return [faultAt(document, ['region'], 'region-not-joined', 'region: this machine is in no region')];

@@ -1,5 +1,7 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { refusedCell } from '../combinations/cells.ts';
+import { placesOfPlan, type TargetPlace } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
@@ -9,23 +11,33 @@ export const REPLICA_LIMIT = 32;
 /** The observer takes 16 connections of one user, and a candidate needs one of them. */
 const REPLICAS_OF_ONE_USER = 15;
 
+const ONLY_ROUTER = 'only the built-in router spreads requests over replicas';
+const REASONS: Partial<Record<TargetPlace, string>> = {
+  region: 'a service of a region has one replica',
+  haproxy: ONLY_ROUTER,
+  nginx: ONLY_ROUTER,
+};
+const whyAt = (place: TargetPlace): string =>
+  REASONS[place] ?? 'only the built-in process driver runs several replicas';
+
 /** A plan of one replica has no such field, so that it keeps its digest. */
 export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
   const why = whyNotReplicated(plan, replicas);
-  if (why !== null) return refusedFaults([faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`)]);
-  return ok(replicas === 1 ? plan : { ...plan, replicas });
+  if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
+  const fault = faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`);
+  const cell = refusedCell('replicas', placesOfPlan(plan));
+  return refusedFaults([cell !== null && why === whyAt(cell.place) ? { ...fault, remedy: cell.wayOut } : fault]);
 }
 
 /** Why a plan cannot run as `count` replicas; `null` if it can. */
 export function whyNotReplicated(plan: Plan, count: number): string | null {
-  const { state, region, launch, route, rollout } = plan;
+  const { state, launch, rollout } = plan;
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a target has at most ${REPLICA_LIMIT} replicas`;
   if (state !== null) return 'it has [state], which only one process may write';
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
-  if (region !== undefined) return 'a service of a region has one replica';
-  if (launch.manager !== undefined) return 'only the built-in process driver runs several replicas';
-  if (route?.proxy !== undefined) return 'only the built-in router spreads requests over replicas';
+  const cell = refusedCell('replicas', placesOfPlan(plan));
+  if (cell !== null) return whyAt(cell.place);
   if (launch.identity !== undefined && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {
     return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under workload.user`;
   }

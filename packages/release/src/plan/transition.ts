@@ -1,5 +1,8 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { refusedCell } from '../combinations/cells.ts';
+import type { Feature } from '../combinations/features.ts';
+import { placesOfBinding } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
@@ -9,26 +12,22 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
+import { missingForMigration } from './managers/managers.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
-const BESIDE_UNITS = 'it needs a user in [workload] of the binding, and bubblewrap on the machine';
-
-/** A migration is no unit. Idunn's sandbox confines it instead, and a dynamic user exists only for a unit. */
-const isSandboxedBesideUnits = ({ workload }: Binding, { unconfined }: HostFacts): boolean =>
-  workload.driver === 'systemd' && workload.user !== undefined && !unconfined;
+const UNSUPPORTED = 'feature-not-yet-supported';
 
 /** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
   const { binding, document } = bound;
-  const { state, workload, region } = binding;
+  const { state, workload } = binding;
   if (state === undefined) return [];
-  const where = region === undefined ? `with the driver "${workload.driver}"` : 'in a region';
-  const isSupported = region === undefined && (workload.driver === 'process' || isSandboxedBesideUnits(binding, host));
-  const wayOut = region === undefined && workload.driver === 'systemd' ? BESIDE_UNITS : null;
-  if (!isSupported && asked.recipe.release_command !== undefined) {
-    const message = `[release_command] ${where}: ${wayOut ?? `not yet supported; ${IN_START_SCRIPT}`}`;
-    const related = document.place(region === undefined ? ['workload', 'driver'] : ['region']);
-    return [faultAt(asked.document, ['release_command'], 'feature-not-yet-supported', message, related)];
+  const noCommand =
+    asked.recipe.release_command && whyRefused('release-command', binding, host, `; ${IN_START_SCRIPT}`);
+  if (noCommand) {
+    const message = `[release_command] ${noCommand.why}`;
+    const fault = faultAt(asked.document, ['release_command'], UNSUPPORTED, message, document.place(noCommand.at));
+    return [{ ...fault, remedy: noCommand.remedy }];
   }
   const faults = checkCommandGranted(asked, bound, host);
   const place = asked.recipe.migration.findIndex(({ from }) => from === undefined);
@@ -48,10 +47,22 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
     const message = `${what} never runs as root: name a user in [workload] of the binding`;
     faults.push(faultAt(asked.document, program.at, 'not-admitted', message, document.place(['workload'])));
   }
-  if (isSupported || (state.transition === 'none' && state.backup_on_deploy !== true)) return faults;
+  const refused = whyRefused('migration', binding, host);
+  if (refused === null || (state.transition === 'none' && state.backup_on_deploy !== true)) return faults;
   const field = state.transition === 'none' ? 'backup_on_deploy' : 'transition';
-  const message = `state.${field} ${where}: ${wayOut ?? 'not yet supported'}`;
-  return [...faults, faultAt(document, ['state', field], 'feature-not-yet-supported', message)];
+  const fault = faultAt(document, ['state', field], UNSUPPORTED, `state.${field} ${refused.why}`);
+  return [...faults, { ...fault, remedy: refused.remedy }];
+}
+
+/** Why the target cannot run this kind of task: the table refuses it, or its process manager lacks something. */
+function whyRefused(feature: Feature, binding: Binding, host: HostFacts, hint = '') {
+  const cell = refusedCell(feature, placesOfBinding(binding));
+  if (cell?.place === 'region')
+    return { at: ['region'], why: `in a region: not yet supported${hint}`, remedy: cell.wayOut };
+  const [at, where] = [['workload', 'driver'], `with the driver "${binding.workload.driver}"`];
+  if (cell !== null) return { at, why: `${where}: not yet supported${hint}`, remedy: cell.wayOut };
+  const missing = missingForMigration(binding, host);
+  return missing === null ? null : { at, why: `${where}: it needs ${missing}`, remedy: `Provide ${missing}.` };
 }
 
 function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { unconfined }: HostFacts): ConfigFault[] {

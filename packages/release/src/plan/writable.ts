@@ -1,4 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName } from '../configuration/path.ts';
@@ -28,11 +30,19 @@ export function checkWritableHere(
   if (first === undefined || recipe.service?.image !== undefined) return [];
   const { driver } = bound.binding.workload;
   const name = fieldName(first.at);
-  if (driver === 'nomad') {
+  const cell = refusedCell('writable', placesOfDrivers(driver));
+  if (cell !== null) {
     const message =
       `${name}: the driver "${driver}" cannot make a path of the artifact writable; use driver = "process", ` +
       'or give the program a path by a slot such as {state-path:ID}';
-    return [faultAt(document, first.at, 'feature-not-yet-supported', message, bound.document.place(['workload']))];
+    return cellFaults(
+      cell,
+      document,
+      first.at,
+      'feature-not-yet-supported',
+      message,
+      bound.document.place(['workload']),
+    );
   }
   if (unconfined === null || driver === 'systemd') return [];
   const message = `${name} needs bubblewrap. ${unconfined.reason} ${unconfined.remedy}`;

@@ -1,7 +1,10 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { type RefusedCell, refusedCell } from '../combinations/cells.ts';
+import { placesOfAgent, placesOfDrivers, placesOfPlan, type TargetPlace } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
+import { OWN_NODE } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PolicyDocument } from './policy.ts';
@@ -9,20 +12,30 @@ import type { PolicyDocument } from './policy.ts';
 /** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
 
+const REASONS: Partial<Record<TargetPlace, string>> = {
+  region: 'it is a service of a region',
+  replicas: 'it has several replicas',
+};
 const THIRD_PORT = 'with a range of two ports, its incumbent could not be restarted beside the candidate';
 
 /** What a rollout can give this candidate beside that incumbent; `null`: beside whatever fits it. */
 export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
-  const not = (code: Code, why: string) => refused(refusal(code, `${plan.target} cannot have stages: ${why}.`));
+  return shareOn([], plan, incumbent);
+}
+
+function shareOn(machine: readonly TargetPlace[], plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
+  const not = (code: Code, why: string, cell?: RefusedCell) =>
+    refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, cell && { remedy: cell.wayOut }));
   if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
   const { route, state } = plan;
   if (plan.rollout.strategy === 'stop-then-start') {
     return not('rollout-cannot-overlap', 'its strategy is stop-then-start, so two builds never run side by side');
   }
   if (route === null) return not('rollout-needs-route', 'it has no [route] whose traffic could be shared');
-  if (route.proxy !== undefined) return not('route-cannot-share', `${route.proxy.driver} carries its route`);
-  if (plan.region !== undefined) return not('rollout-unsupported', 'it is a service of a region');
-  if (plan.replicas !== undefined) return not('rollout-unsupported', 'it has several replicas');
+  const byProxy = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
+  if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
+  const cell = refusedCell('rollout', [...placesOfPlan(plan), ...machine]);
+  if (cell !== null) return not('rollout-unsupported', REASONS[cell.place] ?? 'it is on another machine', cell);
   if (state !== null && !readsBeforeGrant(plan)) {
     return not(
       'rollout-one-writer',
@@ -40,10 +53,11 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<Share
 /** A policy without stages suits any target. */
 export function checkStages(plan: AnyPlan, bound: BindingDocument, named: PolicyDocument | null): ConfigFault[] {
   if (named?.policy.rollout === undefined) return [];
-  const share = shareOf(plan, null);
+  const share = shareOn(bound.binding.node === OWN_NODE ? [] : placesOfAgent(), plan, null);
   if (share.ok) return [];
-  const { code, reason } = share.refusal;
-  return [faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']))];
+  const { code, reason, remedy } = share.refusal;
+  const fault = faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']));
+  return [{ ...fault, remedy }];
 }
 
 /** A dead incumbent keeps its port until its restart is admitted, and a candidate keeps another for days (I9). */

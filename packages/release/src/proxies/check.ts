@@ -1,4 +1,7 @@
 import type { BindingShape } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import type { Feature } from '../combinations/features.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -9,6 +12,14 @@ import type { BoundRoute, ProxyRules } from './rules.ts';
 /** `null`: the built-in router carries the route. */
 export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
   ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
+
+/** The fields that are rows of the table of combinations. A proxy's rules say why it refuses them. */
+const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
+  region: 'region',
+  'route.tls.acme': 'acme',
+  'route.proxy_protocol': 'proxy-protocol',
+  'route.limits.body_bytes': 'body-limit',
+};
 
 /** A field that the route's driver cannot honour is refused, never ignored. */
 export function checkProxy(
@@ -38,6 +49,9 @@ export function checkProxy(
   return Object.entries(unmet).flatMap(([field, why]) => {
     if (why === false) return [];
     const message = `${field}: with route.driver = "${route.driver}": ${why}`;
-    return [faultAt(document, field.split('.'), 'route-driver-unable', message, document.place(['route', 'driver']))];
+    const fault = [field.split('.'), 'route-driver-unable', message, document.place(['route', 'driver'])] as const;
+    const feature = FEATURE_OF_FIELD[field];
+    const cell = feature === undefined ? null : refusedCell(feature, placesOfDrivers(route.driver));
+    return cell === null ? [faultAt(document, ...fault)] : cellFaults(cell, document, ...fault);
   });
 }

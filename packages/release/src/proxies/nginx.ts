@@ -25,7 +25,5 @@ export const nginxRules: ProxyRules = {
       ]),
     ),
   }),
-  speaksH2c: false,
-  needsPort: true,
   contract: ({ protocol }) => ({ driver: protocol === 'tcp' ? 'nginx-stream' : 'nginx' }),
 };

@@ -8,10 +8,8 @@ export type BoundRoute = NonNullable<Binding['route']>;
 export interface ProxyRules {
   /** Why the proxy cannot do what a field asks, by the field's path, such as `route.tls.acme` or `region`. */
   unmet(route: BoundRoute, said: (field: string) => boolean): Readonly<Record<string, string | false>>;
-  /** It can speak HTTP/2 without TLS to a service. */
-  readonly speaksH2c: boolean;
-  /** It cannot reach a service on a Unix socket. */
-  readonly needsPort?: true;
+  /** In a region it passes requests to the router, and cannot pass h2c. */
+  readonly lacksH2cInRegion?: true;
   /** Asked only for a route of which nothing is unmet. */
   contract(route: BoundRoute): ProxyContract;
 }

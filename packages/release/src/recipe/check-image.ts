@@ -1,3 +1,4 @@
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
@@ -48,7 +49,7 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
     const index = recipe[list]?.findIndex((one) => one.id === id) ?? -1;
     if (index !== -1) not([list, index, 'id'], `: the build of the Dockerfile has the id "${id}"`, 'duplicate-name');
   }
-  if (health?.kind === 'command')
-    not(['health', 'kind'], ': a command would run outside the image; use "http" or "tcp"');
-  return faults;
+  const cell = health?.kind === 'command' ? refusedCell('command-probe', ['container']) : null;
+  const message = 'health.kind: a command would run outside the image; use "http" or "tcp"';
+  return [...faults, ...cellFaults(cell, document, ['health', 'kind'], 'invalid-value', message)];
 }

@@ -1,3 +1,4 @@
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -13,9 +14,11 @@ export function checkReleaseCommand(document: Document, recipe: Sections<RecipeS
   const fault = (code: ConfigFault['code'], message: string, related?: ConfigFault['related']): ConfigFault[] => [
     faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
   ];
-  if (service.image !== undefined) {
-    const message = `in a container: not yet supported; ${IN_START_SCRIPT}`;
-    return fault('feature-not-yet-supported', message, document.place(['service', 'image']));
+  const cell = service.image === undefined ? null : refusedCell('release-command', ['container']);
+  if (cell !== null) {
+    const message = `[release_command] in a container: not yet supported; ${IN_START_SCRIPT}`;
+    const image = document.place(['service', 'image']);
+    return cellFaults(cell, document, ['release_command'], 'feature-not-yet-supported', message, image);
   }
   if (!Object.hasOwn(document.value, 'state') || state?.store.some(({ kind }) => kind === 'postgres')) {
     const message =

@@ -1,8 +1,10 @@
 import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { refusedCell } from '@idunn/release';
 import { chooseRelease } from '../../decisions/checks/way-back.ts';
 import { whyNotHome } from '../../decisions/region/home.ts';
 import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips.ts';
 import { targetOf } from '../../model/replica-name.ts';
+import { placesOf } from '../../ports/capabilities.ts';
 import type { EngineOptions, FleetPorts } from '../../ports/engine-ports.ts';
 import type { MoveRequest } from '../../records/move.ts';
 import type { OperationRecord } from '../../records/operation.ts';
@@ -93,8 +95,10 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
           : (['replicas-unsupported', 'is part of Idunn'] as const);
       return refused(refusal(code, `${command.target} ${why}.`));
     }
-    if (command.kind === 'scale' && ports.on(target.machine).link !== undefined) {
-      return refused(refusal('replicas-unsupported', `${command.target} is on another machine, ${target.machine}.`));
+    const unscalable = command.kind === 'scale' ? refusedCell('replicas', placesOf(ports.on(target.machine))) : null;
+    if (unscalable !== null) {
+      const reason = `${command.target} is on another machine, ${target.machine}.`;
+      return refused(refusal('replicas-unsupported', reason, { remedy: unscalable.wayOut }));
     }
     const receipts = await journal.read('receipts', command.target);
     if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) return noReceipt(command.operationId);

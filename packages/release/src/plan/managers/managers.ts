@@ -1,9 +1,13 @@
 import type { Binding } from '../../binding/schema.ts';
+import { cellFaults, refusedCell } from '../../combinations/cells.ts';
+import type { Feature } from '../../combinations/features.ts';
+import { placesOfDrivers } from '../../combinations/places.ts';
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ManagerContract } from '../../model/drivers.ts';
 import type { LaunchContract } from '../../model/plan.ts';
 import { programsAsked } from '../../recipe/schema.ts';
+import type { HostFacts } from '../host-facts.ts';
 import { containerPlanning } from './container.ts';
 import { nomadPlanning } from './nomad.ts';
 import type { ManagerInputs, ManagerPlanning } from './planning.ts';
@@ -13,6 +17,13 @@ const PLANNINGS: Partial<Record<Binding['workload']['driver'], ManagerPlanning>>
   systemd: systemdPlanning,
   container: containerPlanning,
   nomad: nomadPlanning,
+};
+
+/** `checkTransition` refuses a release command, and says what to do instead. */
+const FEATURE_OF_LIST: Readonly<Record<string, Feature>> = {
+  process: 'companions',
+  job: 'jobs',
+  migration: 'migration',
 };
 
 export const isManaged = ({ workload }: Binding): boolean => PLANNINGS[workload.driver] !== undefined;
@@ -28,13 +39,18 @@ export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
   }
   if (planning === undefined) return [];
   const own = planning.check?.(inputs) ?? [];
-  // `checkTransition` refuses a release command, and says what to do instead.
-  const at = programsAsked({ ...asked.recipe, release_command: undefined })[1]?.at;
-  if (planning.runsFurther || at === undefined) return own;
-  const message = `[[${at[0]}]] needs a further process, and the driver "${driver}" runs one for each target`;
   const grant = bound.document.place(['workload', 'driver']);
-  return [...own, faultAt(asked.document, at, 'join-unsupported', message, grant)];
+  const further = programsAsked(asked.recipe).flatMap(({ at }) => {
+    const feature = FEATURE_OF_LIST[String(at[0])];
+    const cell = feature === undefined ? null : refusedCell(feature, placesOfDrivers(driver));
+    const message = `[[${at[0]}]] needs a further process, and the driver "${driver}" runs one for each target`;
+    return cellFaults(cell, asked.document, at, 'join-unsupported', message, grant);
+  });
+  return [...own, ...further.slice(0, 1)];
 }
+
+export const missingForMigration = (binding: Binding, host: HostFacts): string | null =>
+  PLANNINGS[binding.workload.driver]?.missingForMigration?.(binding, host) ?? null;
 
 export function compileManager(inputs: ManagerInputs): Pick<LaunchContract, 'manager'> {
   const planning = PLANNINGS[inputs.bound.binding.workload.driver];

@@ -4,7 +4,6 @@ import type { NomadContract } from '../../model/drivers.ts';
 import type { ManagerPlanning } from './planning.ts';
 
 export const nomadPlanning: ManagerPlanning<NomadContract> = {
-  runsFurther: false,
   check({ bound: { binding, document } }) {
     const { processes, cpu_millis = 0 } = binding.limits;
     const fault = (limit: string, message: string): ConfigFault =>

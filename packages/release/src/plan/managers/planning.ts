@@ -15,8 +15,8 @@ export interface ManagerInputs {
 
 /** What one value of `workload.driver` adds to a plan. */
 export interface ManagerPlanning<Contract extends ManagerContract = ManagerContract> {
-  /** Whether it starts companions and jobs. */
-  readonly runsFurther: boolean;
+  /** What the binding or the machine lacks for a migration under this driver; `null`: nothing. */
+  missingForMigration?(binding: Binding, host: HostFacts): string | null;
   /** What this driver cannot do of what recipe and binding ask. */
   check?(inputs: ManagerInputs): readonly ConfigFault[];
   /** Called only without faults. */

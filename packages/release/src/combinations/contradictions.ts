@@ -1,0 +1,24 @@
+import type { Feature } from './features.ts';
+import type { TargetPlace } from './places.ts';
+
+const RUNTIMES: readonly Feature[] = ['systemd', 'container', 'nomad', 'static'];
+const PROXIES: readonly Feature[] = ['haproxy', 'nginx'];
+const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile'];
+const OF_STATE: readonly Feature[] = ['migration', 'release-command', 'backup', 'offsite', 'gated'];
+
+/**
+ * Pairs without a cell. They contradict each other, such as two runtimes, or several replicas with one writer. Or both
+ * are places, and the pair has its cell in the other column.
+ */
+const CONTRADICTIONS: Readonly<Partial<Record<TargetPlace, readonly Feature[]>>> = {
+  systemd: [...RUNTIMES, ...OF_IMAGE],
+  nomad: [...RUNTIMES, ...OF_IMAGE],
+  container: [...RUNTIMES, 'compiled', 'start-script'],
+  region: ['region', ...PROXIES],
+  haproxy: PROXIES,
+  nginx: PROXIES,
+  replicas: [...OF_STATE, ...OF_IMAGE, 'replicas', 'static', 'systemd', 'container', 'nomad', 'region', ...PROXIES],
+};
+
+export const contradicts = (feature: Feature, place: TargetPlace): boolean =>
+  CONTRADICTIONS[place]?.includes(feature) === true;

@@ -1,0 +1,128 @@
+import { FEATURES, type Feature } from './features.ts';
+import type { TargetPlace } from './places.ts';
+
+const OWN_MACHINE = 'Run the target on the daemon’s own machine.';
+const PROCESS_DRIVER = 'Use driver = "process" in [workload] of the binding.';
+const ROUTER = 'Use driver = "router" in [route] of the binding.';
+const NO_REGION = 'Take [region] out of the binding, so that the target stays on one machine.';
+const LINUX = 'Run the target on a machine with Linux.';
+const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
+const START_SCRIPT = 'Run the command in the start script, before the server.';
+const OWN_TARGET = 'Deploy the program as a target of its own.';
+const NO_COMPILE = 'Take compile = true out of the binding; the program then runs the sealed files.';
+const FROM_ORIGIN = 'Let the machine build the commit from an origin, or deploy an OCI package.';
+const OWN_PROXY = 'Give the target an [endpoint] with one port, and put a proxy of that machine in front of it.';
+
+/** All that a Windows agent can do. It refuses every other feature, so also each new one. */
+const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 'package', 'signer'];
+
+/**
+ * What combines: for each place, the features that it refuses, each with its way out. Planning, the daemon's commands,
+ * `idunn doctor` and docs/reference/combinations.md all read this. To open a combination, delete its line.
+ */
+export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
+  systemd: {
+    exec: PROCESS_DRIVER,
+    replicas: PROCESS_DRIVER,
+    compiled: NO_COMPILE,
+  },
+  container: {
+    migration: MIGRATE_AT_START,
+    'release-command': START_SCRIPT,
+    exec: 'Use the exec command of the container engine.',
+    companions: OWN_TARGET,
+    jobs: 'Let the program schedule the work itself.',
+    'command-probe': 'Use a probe of kind "http" or "tcp".',
+    replicas: PROCESS_DRIVER,
+  },
+  nomad: {
+    migration: MIGRATE_AT_START,
+    'release-command': START_SCRIPT,
+    exec: PROCESS_DRIVER,
+    companions: OWN_TARGET,
+    jobs: PROCESS_DRIVER,
+    replicas: PROCESS_DRIVER,
+    compiled: NO_COMPILE,
+    writable: 'Give the program a path by a slot such as {state-path:ID}.',
+  },
+  agent: {
+    // Traffic
+    route: OWN_PROXY,
+    acme: OWN_MACHINE,
+    firewall: OWN_MACHINE,
+    rollout: OWN_MACHINE,
+    replicas: OWN_MACHINE,
+    static: OWN_MACHINE,
+    maintenance: OWN_MACHINE,
+    'access-log': OWN_MACHINE,
+    haproxy: OWN_MACHINE,
+    nginx: OWN_MACHINE,
+    // State
+    migration: MIGRATE_AT_START,
+    'release-command': START_SCRIPT,
+    backup: 'Back the state up on that machine, for example with a scheduled job.',
+    offsite: OWN_MACHINE,
+    'stored-secret': 'Keep the secret in a file on that machine, and name the file in the binding.',
+    // Runtimes and builds
+    systemd: PROCESS_DRIVER,
+    container: OWN_MACHINE,
+    nomad: PROCESS_DRIVER,
+    compiled: NO_COMPILE,
+    'container-steps': 'Use a runner of kind "bubblewrap".',
+    dockerfile: OWN_MACHINE,
+    contracts: OWN_MACHINE,
+    keys: 'The agent creates the signer of each of its targets itself.',
+    // Streams
+    exec: 'Log in to that machine, and run the command there.',
+    prebuilt: FROM_ORIGIN,
+    push: FROM_ORIGIN,
+    builders: FROM_ORIGIN,
+    export: OWN_MACHINE,
+    // What belongs to the daemon's own machine
+    'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
+    adopt: OWN_MACHINE,
+    tenant: OWN_MACHINE,
+    steward: OWN_MACHINE,
+    region: 'Run a daemon on that machine, and let it join the region.',
+  },
+  windows: Object.fromEntries(
+    Object.keys(FEATURES).flatMap((feature) => (ON_WINDOWS.includes(feature as Feature) ? [] : [[feature, LINUX]])),
+  ),
+  region: {
+    firewall: 'Open the port on every machine of the region yourself.',
+    rollout: NO_REGION,
+    replicas: NO_REGION,
+    static: 'Bind the site on each machine, without [region].',
+    maintenance: NO_REGION,
+    migration: MIGRATE_AT_START,
+    'release-command': START_SCRIPT,
+    dependencies: NO_REGION,
+    package: 'Deploy the service from commits.',
+    signer: 'Take [signer] out of the binding.',
+  },
+  haproxy: {
+    acme: 'Name a certificate and a key in route.tls, or use the built-in router.',
+    rollout: ROUTER,
+    replicas: ROUTER,
+    maintenance: ROUTER,
+    'access-log': ROUTER,
+    socket: 'Let the program listen on a port.',
+    'container-port': 'Leave service.port out, and let the program listen on PORT.',
+    'body-limit': ROUTER,
+  },
+  nginx: {
+    acme: 'Name a certificate and a key in route.tls, or use the built-in router.',
+    rollout: ROUTER,
+    replicas: ROUTER,
+    maintenance: ROUTER,
+    'access-log': ROUTER,
+    h2c: ROUTER,
+    socket: 'Let the program listen on a port.',
+    'container-port': 'Leave service.port out, and let the program listen on PORT.',
+    'proxy-protocol': ROUTER,
+    region: 'Use the built-in router or HAProxy.',
+  },
+  replicas: {
+    rollout: 'Run one replica, or take the stages out of the policy.',
+  },
+};

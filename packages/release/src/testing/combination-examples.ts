@@ -1,0 +1,154 @@
+import type { Feature } from '../combinations/features.ts';
+import type { TargetPlace } from '../combinations/places.ts';
+
+/** What a feature or a place adds to a plain service. `undefined` takes a key out. */
+export interface Example {
+  readonly recipe?: object;
+  readonly binding?: object;
+  readonly policy?: string;
+  /** Other features that the example uses. */
+  readonly needs?: readonly Feature[];
+}
+
+const KEY = Buffer.alloc(32).toString('base64');
+const DIGEST = `sha256:${'1'.repeat(64)}`;
+
+export const PLAIN = {
+  recipe: {
+    schema: 'idunn.recipe/v1',
+    target: 'web',
+    artifact: [{ id: 'app', path: 'dist', kind: 'directory' }],
+    service: { artifact: 'app', path: 'server.js', interpreter: 'node', protocol: 'http' },
+    health: { kind: 'idunn', path: '/' },
+  },
+  binding: {
+    schema: 'idunn.binding/v1',
+    target: 'web',
+    source: { origin: 'https://example.org/web.git', ref: 'refs/heads/main', minimum_revision: '1'.repeat(40) },
+    interpreter: { node: { path: '/usr/bin/node' } },
+    endpoint: { from_port: 21_000, to_port: 21_009 },
+  },
+};
+
+const routed = (route: object = {}, more: Example = {}): Example => ({
+  ...more,
+  recipe: { service: { routed: true } },
+  binding: { route: { listen: { host: '0.0.0.0', port: 8080 }, ...route } },
+  needs: ['route'],
+});
+
+const image = (service: object = {}, binding: object = {}): Example => ({
+  recipe: {
+    service: { artifact: undefined, path: undefined, interpreter: undefined, image: `web@${DIGEST}`, ...service },
+    health: { kind: 'http' },
+  },
+  binding: { workload: { driver: 'container', user: 'web' }, ...binding },
+  needs: ['container', 'own-user'],
+});
+
+const withState = (state: object, recipe: object = {}, needs: readonly Feature[] = []): Example => ({
+  recipe: { state: { schema: 'web/2', store: [{ id: 'db', kind: 'sqlite', path: 'web.db' }] }, ...recipe },
+  binding: { state: { root: '/srv/web', ...state }, workload: { user: 'web' } },
+  needs: ['own-user', ...needs],
+});
+
+const PROGRAM = { artifact: 'app', path: 'task.js', interpreter: 'node' };
+const IN_REGION = { binding: { region: {} } };
+const NO_SERVICE = { service: undefined, health: undefined, static_release: { artifact: 'app' } };
+const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: undefined };
+
+/** `null`: a command asks for the feature, not a file. The daemon's tests try those rows. */
+export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
+  route: routed(),
+  acme: routed({ names: ['example.org'], tls: { acme: true } }),
+  firewall: routed({ firewall: true }),
+  rollout: routed({}, { policy: '[rollout]\nstages = [{ share = 5, window_ms = 600_000 }]' }),
+  replicas: { binding: { replicas: 2 } },
+  static: {
+    recipe: NO_SERVICE,
+    binding: { workload: { driver: 'static-release' }, interpreter: undefined, endpoint: undefined },
+  },
+  maintenance: null,
+  'access-log': null,
+  h2c: { recipe: { service: { protocol: 'h2c' } } },
+  socket: {
+    recipe: { service: { socket: true } },
+    binding: { endpoint: { from_port: undefined, to_port: undefined } },
+  },
+  'container-port': image({ port: 80 }, { endpoint: { from_port: undefined, to_port: undefined } }),
+  'proxy-protocol': {
+    ...routed({ protocol: 'tcp', proxy_protocol: true }),
+    recipe: { service: { routed: true, protocol: 'tcp' }, health: { kind: 'tcp', path: undefined } },
+  },
+  'body-limit': routed({ limits: { body_bytes: 1_024 } }),
+  migration: withState({ transition: 'migrate' }, { migration: [{ ...PROGRAM, from: ['web/1'], to: 'web/2' }] }),
+  'release-command': withState({ transition: 'migrate' }, { release_command: PROGRAM }, ['migration']),
+  backup: withState({ backup_schedule: '0 3 * * *' }),
+  offsite: null,
+  gated: withState({}, { health: { kind: 'http' } }),
+  'stored-secret': {
+    recipe: { service: { required_environment: ['TOKEN'] } },
+    binding: { environment: { TOKEN: { secret: 'token' } } },
+  },
+  exec: null,
+  companions: { recipe: { process: [{ id: 'worker', ...PROGRAM }] } },
+  jobs: { recipe: { job: [{ id: 'report', schedule: '0 3 * * *', ...PROGRAM }] } },
+  'command-probe': {
+    recipe: { health: { kind: 'command', path: undefined, route_path: '/', argv: [{ slot: 'artifact:app' }] } },
+  },
+  compiled: {
+    recipe: { compiled: [{ artifact: 'app', path: 'server.js', argv: ['node', '{input}', '{output}'] }] },
+    binding: { interpreter: { node: { compile: true } } },
+  },
+  writable: { recipe: { service: { scratch: ['tmp'] } } },
+  'start-script': { recipe: { service: { becomes: PROGRAM } } },
+  'own-user': { binding: { workload: { user: 'web' } } },
+  'open-files': { binding: { limits: { open_files: 1_024 } } },
+  cpu: { binding: { limits: { cpu_millis: 1_000 } } },
+  dependencies: { recipe: { ordering: { after: ['db'] } }, binding: { peers: ['db'] } },
+  'loopback-provider': {
+    binding: {
+      external_capability: [{ name: 'db', schema: 'db/1', endpoint: '127.0.0.1:5432', health: { kind: 'tcp' } }],
+    },
+  },
+  contracts: { recipe: { contract: [{ kind: 'openapi', artifact: 'app', path: 'api.json' }] } },
+  'container-steps': { binding: { runner: { build: { kind: 'container', image: `node@${DIGEST}` } } } },
+  dockerfile: image(
+    { image: { dockerfile: 'Dockerfile' } },
+    { runner: { dockerfile: { kind: 'dockerfile', registries: ['docker.io'] } } },
+  ),
+  package: { binding: { source: { ...ONLY_PACKAGE, package: 'example.org/web', digest: DIGEST } } },
+  prebuilt: { binding: { prebuilt: { upload: true } } },
+  push: { binding: { source: { push: true } } },
+  builders: { binding: { source: { builders: [KEY] } } },
+  export: null,
+  signer: { binding: { signer: { public_key: KEY } } },
+  keys: null,
+  adopt: null,
+  tenant: { binding: { tenant: 'acme' } },
+  steward: { binding: { steward: { user: 'steward', store: '/home/steward/store' } } },
+  systemd: { binding: { workload: { driver: 'systemd' } } },
+  container: image(),
+  nomad: { binding: { workload: { driver: 'nomad' } } },
+  haproxy: routed({ driver: 'haproxy' }),
+  nginx: routed({ driver: 'nginx' }),
+  region: IN_REGION,
+};
+
+export const PLACE_EXAMPLES: Readonly<Record<TargetPlace, Example>> = {
+  systemd: { binding: { workload: { driver: 'systemd' } } },
+  container: image(),
+  nomad: { binding: { workload: { driver: 'nomad' } } },
+  agent: { binding: { node: 'raven' } },
+  windows: { binding: { node: 'raven', interpreter: { node: { path: 'C:\\node.exe' } } } },
+  region: IN_REGION,
+  haproxy: routed({ driver: 'haproxy' }),
+  nginx: routed({ driver: 'nginx' }),
+  replicas: { binding: { replicas: 2 } },
+};
+
+/** The pairs that are written differently from the feature alone. */
+export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`, Example>>> = {
+  'proxy-protocol nginx': routed({ driver: 'nginx-stream', protocol: 'tcp', proxy_protocol: true }),
+  'writable container': { recipe: { service: { scratch: ['/tmp/web'] } } },
+};
