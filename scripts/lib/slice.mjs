@@ -17,6 +17,7 @@ export const COVERED_BY = {
   client: 'init remote ci libraries',
   daemon: 'acme telemetry tenants notices backup restored gone page profile own footprint',
   drivers: 'systemd podman containers nomad haproxy nginx hostile secrets copy static shared reboot web',
+  host: 'machine agent deploy backup migrations systemd containers everywhere',
   kernel: 'receipts upgrade key fleets shared',
   ladder: 'ladder bundles guard libraries',
   machine: 'machine hub agent',

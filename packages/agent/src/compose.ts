@@ -1,36 +1,16 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { attendantBuild, attendantProgram } from '@idunn/attendant';
-import {
-  attendWatched,
-  checkReadable,
-  connectPrograms,
-  createSqliteLease,
-  type Keyring,
-  programPorts,
-  publicSigner,
-  type WiredWorkload,
-  withBuildLogs,
-} from '@idunn/drivers';
+import { checkReadable, type Keyring, type WiredWorkload } from '@idunn/drivers';
+import { type HostOptions, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
-import {
-  createDigestMemo,
-  createHost,
-  createLocalReleaseService,
-  type LocalReleaseOptions,
-  localPackages,
-  type Plan,
-  plannedSecrets,
-  releaseDirectory,
-  stagesDirectory,
-} from '@idunn/release';
+import { localPackages, type Plan, plannedSecrets } from '@idunn/release';
 import { Grants, holds } from './grants.ts';
 import { createGuard, guardedHost } from './guard.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
+import { logPages } from './log-pages.ts';
 import { deployKeysIn, frozenSource } from './source.ts';
-import { createUpkeep } from './upkeep.ts';
 
 interface Standing {
   readonly enrolment: AgentEnrolment;
@@ -55,12 +35,11 @@ const noFleet = (): never => {
   throw new TypeError('an agent has no bindings');
 };
 
-/** Puts the drivers together behind the guard, and takes up the programs that run. Nothing here decides anything. */
+/** Opens the host, serves it behind the guard, and takes over the programs that run. */
 export async function composeAgent(home: AgentHome, { enrolment, keyring, key, log }: Standing) {
   const { config, directories, system, environment, clock, timers, ids } = home;
   const { fleet, machine } = enrolment;
   const secrets = { home: homedir(), timers };
-  const [digests, lease] = [createDigestMemo(clock), createSqliteLease()];
   const presence = system.socketPath(directories.runtime, 'presence');
   let welcome: Welcome | null = null;
 
@@ -70,80 +49,39 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   for (const { name, purpose } of (await keyring.list()).keys) {
     if (purpose === 'service-signer' && !name.includes('~')) await keyring.signer(name);
   }
-  const drivers = await system.drivers({
+  const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
+  const options: HostOptions = {
+    ...{ fleet, machine, directories, environment, key, secrets, log, clock, timers, ids },
     name: nameOf(enrolment),
-    directories,
-    stages: stagesDirectory(directories.cache),
-    digests,
-    lease,
+    uid: ownUser().uid,
+    keyring: withRejoinRemedy(keyring, machine),
+    release: {
+      buildsOnly: true,
+      fleet: noFleet,
+      source: frozenSource(home, machine, secrets),
+      packages: localPackages({ fleet: noFleet, directories, clock }, async (repository, access, signal) => {
+        const { openRegistry } = await import('@idunn/drivers/registry');
+        const settings = config.read().granted.registry;
+        return openRegistry({ repository, access, signal, dockerConfig, settings }, timers);
+      }),
+    },
+    settings: () => ({}),
     hidden: () => [config.file, home.directory],
-    log,
-    options: {
-      ...secrets,
-      fleet,
-      machine,
-      roots: directories,
-      authorityKey: key.signingKey,
-      async signerKeyFor(target, keyId) {
-        const signer = await keyring.signer(target, keyId);
-        if (signer.ok) return ok(signer.value.signingKey);
-        const remedy = `If ${machine} has joined with a new directory, build ${target} there again: idunn up ${target}`;
-        return signer.refusal.code === 'key-missing' ? refused({ ...signer.refusal, remedy }) : signer;
-      },
-      observerEndpoint() {
-        if (welcome === null) throw new TypeError('an activation is minted only in a session');
-        return { socket: presence, ...welcome.observer };
-      },
-      artifactFile: (release, artifact, path) => join(releaseDirectory(directories.releases, release), artifact, path),
-      clock,
+    observerEndpoint() {
+      if (welcome === null) throw new TypeError('an activation is minted only in a session');
+      return { socket: presence, ...welcome.observer };
     },
-  });
-  const { workload, runner, machineFacts, onHelper } = drivers;
-  const { channel, attendant } = connectPrograms(workload, {
-    audience: { fleet, machine },
-    authorityKey: key.signingKey,
-    anchors: (target) => keyring.anchors(target),
-    attendant: {
-      program: attendantProgram(),
-      build: attendantBuild(),
-      controlSocket: system.socketPath(directories.runtime, 'attendant'),
-      stateFile: join(directories.state, 'attendant.json'),
-      logFile: join(directories.logs, 'attendant.log'),
-      onSpawn: (pid) => onHelper?.(pid),
-    },
-    clock,
-    timers,
-    ids,
-    log,
-  });
+    attendantSocket: system.socketPath(directories.runtime, 'attendant'),
+    warn: log,
+  };
+  const host = await openHost(options, (context) => system.drivers(context));
+  const { drivers, facts: ownFacts, logs, upkeep, contracts: _, beginAttending, close, ...served } = host;
+  const { workload, attendant } = drivers;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
-  const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   await watchLaunched(workload, log);
-  attending.begin();
+  beginAttending();
 
-  const { uid } = ownUser();
-  const signer: LocalReleaseOptions['signer'] = (target) => publicSigner(keyring, target);
-  const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
-  const release = createLocalReleaseService({
-    buildsOnly: true,
-    fleet: noFleet,
-    machine,
-    directories,
-    source: frozenSource(home, machine, secrets),
-    packages: localPackages({ fleet: noFleet, directories, clock }, async (repository, access, signal) => {
-      const { openRegistry } = await import('@idunn/drivers/registry');
-      const settings = config.read().granted.registry;
-      return openRegistry({ repository, access, signal, dockerConfig, settings }, timers);
-    }),
-    runner,
-    key: key.signingKey,
-    signer,
-    uid,
-    digests,
-    clock,
-    ids,
-  });
   async function accepts(plan: Plan): Promise<Outcome<'accepted'>> {
     if (plan.package === undefined && system.findProgram('git') === null) {
       const remedy = `Install git on ${machine}, and start its agent again.`;
@@ -156,21 +94,22 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   }
 
   const context = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
-  const upkeep = createUpkeep({ directories, key, keyring, workload, attendant, lease, runner, clock, timers });
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
-  const host = guardedHost(context, createHost({ digests, uid, signer, ...machineFacts }), (one) => keyring.admit(one));
+  const guarded = guardedHost(context, ownFacts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
-    ...programPorts({ workload, channel, attendant, lease }),
-    release: { ...withBuildLogs(directories.logs, release), accepts },
+    ...served,
+    release: { ...host.release, accepts },
     host: {
       async look(asked) {
-        const facts = await host.look(asked);
+        const facts = await guarded.look(asked);
         if (facts.ungranted !== undefined) logWhy(facts.ungranted);
         return facts;
       },
     },
     upkeep: {
       ...upkeep,
+      logs: (target) => logs.list(target),
+      logPage: logPages(logs, timers),
       async realPaths(target, paths) {
         const grants = new Grants(home);
         const isTold = (path = ''): boolean => grants.hasProgram(path) || holds(directories.releases, path);
@@ -205,15 +144,23 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
         log('programs', pid === null ? `${target} may have left a process` : `${target} runs on as process ${pid}`);
       }
       if (left?.length === 0) await attendant.stop();
-      channel.closeAll();
-      attendant.letGo();
-      workload.close();
-      await lease.close();
+      await close();
     },
   };
 }
 
-/** Their logs are bounded and they are attended again, also while the hub is away. */
+/** A machine that has joined with a new directory has lost its signers. The remedy says so. */
+const withRejoinRemedy = (keyring: Keyring, machine: string): Keyring => ({
+  ...keyring,
+  async signer(target, keyId) {
+    const signer = await keyring.signer(target, keyId);
+    if (signer.ok || signer.refusal.code !== 'key-missing') return signer;
+    const remedy = `If ${machine} has joined with a new directory, build ${target} there again: idunn up ${target}`;
+    return refused({ ...signer.refusal, remedy });
+  },
+});
+
+/** Watches the programs that run, so that their logs are bounded and they are attended while the hub is away. */
 async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Promise<void> {
   const launched = await workload.launched?.();
   for (const { target, activation } of launched?.kind === 'seen' ? launched.value : []) {

@@ -3,6 +3,7 @@ import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { type Refusal, refusal } from '@idunn/kernel';
 import {
   type AgentFile,
+  type AgentPower,
   type HealthContract,
   hostInterpreters,
   type LaunchContract,
@@ -12,10 +13,12 @@ import {
   withCommandSecrets,
 } from '@idunn/release';
 import type { AgentHome } from './home.ts';
+import { powersOfPlan } from './powers.ts';
 
 /** What a call asks of this machine. */
 export interface AgentNeeds {
   readonly target?: string | undefined;
+  readonly powers?: readonly AgentPower[];
   readonly programs: readonly string[];
   /** State roots, secret files, mounts and devices. */
   readonly paths: readonly string[];
@@ -30,12 +33,14 @@ interface Asked {
 }
 
 /** What a release holds is not among the programs: the grant of its target covers it. */
-export function needsOf({ target, launch, state, health, runners = {} }: Asked): AgentNeeds {
+export function needsOf(asked: Asked): Required<AgentNeeds> {
+  const { target, launch, state, health, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const confined = Object.values(runners).filter((runner) => 'mounts' in runner);
   return {
     target,
+    powers: powersOfPlan(asked),
     programs: [
       ...Object.values(runners).flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...(launch === undefined ? [] : hostInterpreters(launch).map(({ path }) => path)),
@@ -80,6 +85,7 @@ export class Grants {
   whyNot(machine: string, needs: AgentNeeds): Refusal | null {
     const { file } = this.#home.config;
     const targets = needs.target === undefined || this.hasTarget(needs.target) ? [] : [needs.target];
+    const powers = [...new Set(needs.powers)].filter((power) => !this.#granted.powers.includes(power));
     const programs = [...new Set(needs.programs)].filter((path) => !this.hasProgram(path));
     const paths = [...new Set(needs.paths)].filter((path) => !this.hasPath(path));
     for (const path of paths) {
@@ -88,10 +94,16 @@ export class Grants {
       const remedy = `Name another path in the binding, such as one in ${join(this.#home.directory, 'data')}.`;
       return refusal('agent-not-granted', `${path} overlaps ${own}, which the agent of ${machine} keeps.`, { remedy });
     }
-    const lacking = [...targets.map((target) => `the target ${target}`), ...programs, ...paths];
+    const lacking = [
+      ...targets.map((target) => `the target ${target}`),
+      ...powers.map((power) => `the power ${power}`),
+      ...programs,
+      ...paths,
+    ];
     if (lacking.length === 0) return null;
     const lines = [
       ...(targets.length === 0 ? [] : [`targets = ${listOf([...this.#granted.targets, ...targets])}`]),
+      ...(powers.length === 0 ? [] : [`powers = ${listOf([...this.#granted.powers, ...powers])}`]),
       ...(paths.length === 0 ? [] : [`places = ${listOf([...this.#granted.places, ...paths.map(realOf)])}`]),
       ...(programs.length === 0 ? [] : ['[programs]', ...this.#programLines(programs)]),
     ];

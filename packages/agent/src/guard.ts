@@ -3,6 +3,7 @@ import type { CallSubject } from '@idunn/machine';
 import type { HostPort } from '@idunn/release';
 import { Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
+import { powersOfCall } from './powers.ts';
 
 export interface GuardContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
   readonly system: Pick<AgentHome['system'], 'checkReplaced'>;
@@ -27,10 +28,11 @@ export function createGuard(
     const begins = method.startsWith('release.') ? plan !== undefined : launch !== undefined;
     const isExcused = !begins && target !== undefined && context.wasGranted(target);
     const needs = needsOf(begins ? (plan ?? call) : { target: isExcused ? undefined : target, state: call.state });
-    if (needs.target === undefined && needs.programs.length + needs.paths.length === 0) return null;
+    const powers = [...needs.powers, ...powersOfCall(method)];
+    if (needs.target === undefined && powers.length + needs.programs.length + needs.paths.length === 0) return null;
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
-    const lacking = new Grants(context).whyNot(context.machine, needs);
+    const lacking = new Grants(context).whyNot(context.machine, { ...needs, powers });
     if (lacking !== null || granted.replaces.length === 0) return lacking;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);

@@ -1,3 +1,5 @@
 export type * from './system.ts';
-// Released under these names.
-export type { DriverContext as DriverSite } from './system.ts';
+
+// Aliases for the names that were released.
+
+export type { Runtime as SystemDrivers, RuntimeContext as DriverSite } from '@idunn/host';

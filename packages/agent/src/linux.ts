@@ -1,21 +1,12 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname, join } from 'node:path';
-import { rehearserProgram } from '@idunn/attendant';
-import {
-  createBubblewrapRunner,
-  createHostRunner,
-  createProcessDriver,
-  createRunner,
-  createSandboxFinder,
-  delegatedGroup,
-  findProgram,
-  moveToScope,
-} from '@idunn/drivers';
+import { createSandboxFinder, findProgram } from '@idunn/drivers';
+import { openLinuxRuntime } from '@idunn/host';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import type { Directories } from '@idunn/release';
-import type { AgentCheck, AgentEnvironment, AgentSystem, DriverContext, SystemDrivers } from './system.ts';
+import type { AgentCheck, AgentEnvironment, AgentSystem } from './system.ts';
 import { userUnits } from './units.ts';
 
 /** A socket's path has 107 bytes, and that of an activation's socket is this much longer than the runtime directory. */
@@ -32,7 +23,7 @@ export function linuxSystem(environment: AgentEnvironment): AgentSystem {
     socketPath: (runtime, name) => join(runtime, `${name}.sock`),
     prepare,
     findProgram: find,
-    drivers: (context) => drivers(context, bubblewrap),
+    drivers: openLinuxRuntime,
     async checks(name) {
       const sandbox = await createSandboxFinder(bubblewrap)();
       const check: AgentCheck = sandbox.ok
@@ -40,42 +31,6 @@ export function linuxSystem(environment: AgentEnvironment): AgentSystem {
         : { check: 'sandbox', verdict: 'note', detail: sandbox.refusal.reason, remedy: sandbox.refusal.remedy };
       return [check, ...(await units.checks(name))];
     },
-  };
-}
-
-async function drivers(context: DriverContext, bubblewrap: () => string | null): Promise<SystemDrivers> {
-  const { name, options, directories, stages, digests, lease, hidden, log } = context;
-  const { uid } = ownUser();
-  const delegated = await delegatedGroup(name, options.timers);
-  const sandbox = createSandboxFinder(bubblewrap);
-  const workload = createProcessDriver({
-    ...options,
-    roots: { ...options.roots, scratch: join(directories.state, '.scratch') },
-    groupName: name,
-    lease,
-    bubblewrap,
-    digests,
-    delegated,
-    rehearsal: {
-      directory: join(directories.state, 'rehearsals'),
-      ...(uid === 0 ? { copies: join(directories.releases, '.rehearsals') } : {}),
-      rehearser: rehearserProgram(),
-      sandbox,
-    },
-  });
-  void workload.endRehearsals().then(
-    (left) => left.map((why) => log('rehearsals', why)),
-    (error: unknown) => log('rehearsals', String(error)),
-  );
-  const steps = { ...options, stages, bubblewrap };
-  return {
-    workload,
-    runner: createRunner(
-      createHostRunner(steps),
-      createBubblewrapRunner({ ...steps, fleet: name, delegated, uid, hidden }),
-    ),
-    machineFacts: { endsProvable: () => workload.endsProvable, sandbox },
-    onHelper: (pid) => moveToScope(delegated, pid),
   };
 }
 

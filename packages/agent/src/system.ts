@@ -1,7 +1,7 @@
-import type { SqliteLease, WiredWorkload, WorkloadDriverOptions } from '@idunn/drivers';
+import type { Runtime, RuntimeContext } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { Greeting } from '@idunn/machine';
-import type { DigestMemo, Directories, LocalReleaseOptions, Plan, RunnerPort } from '@idunn/release';
+import type { Directories } from '@idunn/release';
 
 /** All that differs between Linux and Windows. */
 export interface AgentSystem {
@@ -14,7 +14,7 @@ export interface AgentSystem {
   prepare(directories: Directories): Promise<Outcome<unknown>>;
   /** The absolute path of a program in PATH. */
   findProgram(name: string): string | null;
-  drivers(context: DriverContext): Promise<SystemDrivers>;
+  drivers(context: RuntimeContext): Promise<Runtime>;
   /** Makes the system start the agent at boot or logon, and starts it. Answers lines for the owner. */
   install(start: AgentStart): Promise<Outcome<readonly string[]>>;
   uninstall(name: string): Promise<Outcome<readonly string[]>>;
@@ -24,32 +24,8 @@ export interface AgentSystem {
   checks(name: string | null): Promise<readonly AgentCheck[]>;
 }
 
-export interface DriverContext {
-  /** `FLEET.MACHINE`: for units, tasks and control groups, which the daemon or another agent must not share. */
-  readonly name: string;
-  readonly directories: Directories;
-  /** What every workload driver takes. Runners take their secret sources and clock from it. */
-  readonly options: WorkloadDriverOptions;
-  readonly stages: string;
-  readonly digests: DigestMemo;
-  readonly lease: SqliteLease;
-  /** What no sandbox may show. */
-  readonly hidden: () => readonly string[];
-  readonly log: (part: string, text: string) => void;
-}
-
-export interface SystemDrivers {
-  readonly workload: WiredWorkload;
-  readonly runner: RunnerPort;
-  readonly machineFacts: NonNullable<LocalReleaseOptions['machineFacts']>;
-  /** Refuses a plan that needs what this system cannot do. */
-  readonly accepts?: (plan: Plan) => Outcome<unknown>;
-  /** Told the process id of each attendant that is started. */
-  readonly onHelper?: (pid: number) => void;
-}
-
 export interface AgentStart {
-  /** As `DriverSite.name`. */
+  /** `FLEET.MACHINE`, which no daemon or other agent on this system has. */
   readonly name: string;
   /** Node, the agent's folder, `run` and its options. */
   readonly argv: readonly [string, ...string[]];

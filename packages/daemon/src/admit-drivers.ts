@@ -1,4 +1,5 @@
 import { carrierFor } from '@idunn/drivers';
+import type { LinuxDrivers } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
@@ -8,6 +9,7 @@ import { admittedDossier } from './verify/dossier.ts';
 /** Refuses, before anything is built, a plan whose drivers this machine lacks. */
 export async function admitDrivers(
   context: DaemonContext,
+  linux: LinuxDrivers,
   plan: AnyPlan,
   builds: boolean,
 ): Promise<Outcome<'admitted'>> {
@@ -19,7 +21,7 @@ export async function admitDrivers(
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
   const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
-    usesOf(context, of.launch?.manager?.driver, of.route, runners);
+    usesOf(context, linux, of.launch?.manager?.driver, of.route, runners);
   // The machine has a driver that serves the target. While it is away, the deployment waits for it.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {

@@ -13,7 +13,7 @@ import {
   standingStops,
   targetOf,
 } from '@idunn/authority';
-import { attendWatched, chooseObserver, programPorts } from '@idunn/drivers';
+import { chooseObserver } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import { OpenAdoptions } from './adopt/open.ts';
@@ -71,9 +71,6 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const made = await createDrivers(context, agents.value);
   if (!made.ok) return made;
   const drivers = made.value;
-  const attending = attendWatched(drivers.workload, drivers.attendant, (text) =>
-    context.log.info({ part: 'attendant' }, text),
-  );
   const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: context.machine.timers });
   const rehearsed = new Rehearsed(context.machine.clock);
   const region: RegionSlot = new RegionSlot(() => ({
@@ -181,7 +178,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await engine.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
-      attending.begin();
+      drivers.hosts.local.beginAttending();
       void inSlices(context.fleet.last.targets, release);
       void inSlices(context.fleet.last.targets, (target) => drivers.routeSettings.follow(target));
       await parts.execs.recover();
@@ -214,16 +211,13 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await certificates.stop();
       await Promise.all([region.stop(), engine.stop()]);
       await backupsEnded;
-      drivers.channel.closeAll();
-      drivers.attendant.letGo();
       drivers.sites.routes.close();
       drivers.sites.server.letGo();
       drivers.link.close();
       drivers.bootstrap.close();
       drivers.routes.close();
       drivers.router.close();
-      await drivers.lease.close();
-      drivers.workload.close();
+      await drivers.hosts.local.close();
       await context.store.close();
     },
   });
@@ -277,14 +271,13 @@ async function engineOver(
     if (event.kind === 'presence') bootstrap.hear(event.presence);
   });
   const local: MachinePorts = {
-    release: drivers.release,
+    ...drivers.hosts.local,
+    workload: drivers.workload,
     removal: createRemoval(context, drivers),
     restore: drivers.backup,
     route: drivers.routes,
     site: drivers.sites.port,
     migration: createMigrations(context, drivers),
-    contracts: drivers.contracts,
-    ...programPorts(drivers),
   };
   return createEngine(
     {
@@ -292,7 +285,7 @@ async function engineOver(
       timers,
       ids,
       store,
-      ...machinePorts(context, drivers, local),
+      ...machinePorts(context, drivers.hosts, local),
       home,
       policies,
       trust: createTrustJudge(context.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),

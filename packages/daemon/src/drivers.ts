@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { attendantBuild, attendantProgram, rehearserProgram } from '@idunn/attendant';
 import {
   type AcmeDriver,
   type AttendantDriver,
@@ -8,21 +7,12 @@ import {
   type ChannelDriver,
   CommitSubjects,
   checkReadable,
-  connectPrograms,
   createAcmeDriver,
   createBackupDriver,
   createBootstrapCorrelator,
-  createBubblewrapRunner,
-  createContainerRunner,
   createGitSource,
-  createHostRunner,
   createObserverLink,
-  createProcessDriver,
   createRouterDriver,
-  createRunner,
-  createSandboxFinder,
-  createSqliteLease,
-  delegatedGroup,
   type FindSandbox,
   findBubblewrap,
   findProgram,
@@ -31,7 +21,6 @@ import {
   moveToScope,
   type ObserverDriver,
   type ProcessDriver,
-  publicSigner,
   type Reading,
   type RouteFiles,
   type RouterDriver,
@@ -40,9 +29,8 @@ import {
   routerBuild,
   type SandboxAbilities,
   type SqliteLease,
-  trySandbox,
-  withBuildLogs,
 } from '@idunn/drivers';
+import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
@@ -51,36 +39,30 @@ import {
   accessTo,
   type BindingDocument,
   type BuildShelf,
-  type ContractPort,
   createAuthorizationStore,
   createBuildShelf,
-  createDigestMemo,
-  createLocalReleaseService,
   type Fleet,
   fleetOn,
-  type LocalReleaseOptions,
-  loadReleaseMover,
   onlyService,
   type PackageSource,
   plannedSecrets,
   type ReleaseMover,
   type ReleaseService,
   type RunnerPort,
-  releaseDirectory,
   type SecretGrant,
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
-import { withImages } from './containers.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
 import { retireSigners } from './keys/retirement.ts';
+import { whoseLog } from './logs/whose-log.ts';
 import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
-import { managersOn } from './managers.ts';
+import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { packagesOn } from './registry/packages.ts';
 import { barFor } from './routes/bar.ts';
@@ -88,11 +70,11 @@ import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { composeSites, fileServerOn, type Sites } from './sites.ts';
-import { createTools } from './tools.ts';
 import { builtLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
+  readonly hosts: Hosts;
   /** The other machines. All the rest is about this one, but for planning. */
   readonly agents: Agents;
   readonly release: ReleaseService;
@@ -105,7 +87,6 @@ export interface Drivers {
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
   readonly runner: RunnerPort;
-  readonly contracts: ContractPort;
   /** The control group that is delegated to the fleet, if one is. */
   readonly delegated: string | null;
   readonly workload: ProcessDriver;
@@ -129,7 +110,7 @@ export interface Drivers {
   readonly rehearsalSandbox: FindSandbox;
 }
 
-/** Makes the drivers over the ground; starts the router when none runs. Everything else begins with the engine. */
+/** Opens this machine's host, and creates the drivers of the fleet. Starts the router if none runs. */
 export async function createDrivers(context: DaemonContext, agents: Agents): Promise<Outcome<Drivers>> {
   const { machine, directories, fleet, keyring, authority } = context;
   const { clock, timers, ids } = machine;
@@ -141,8 +122,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     git === null && bound !== undefined && bound.binding.source.package === undefined;
   if ([...fleet.last.fleet.bindings.values()].some(lacksGit)) return gitMissing();
   const bubblewrap = () => findBubblewrap(path);
-  const rehearsalSandbox = createSandboxFinder(bubblewrap);
-  const delegated = await delegatedGroup(id, timers);
   const observerProgram = await assembleObserver(directories.cache);
   if (!observerProgram.ok) return observerProgram;
   await admitBindings(context);
@@ -189,52 +168,20 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     key: authority.signingKey,
     ids,
   });
-  const containerRunner = createContainerRunner({
-    ...secrets,
-    stages,
-    socket: async () => {
-      const { engineSocket } = await import('@idunn/drivers/containers');
-      return engineSocket(fleet.last.fleet.containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
-    },
-    uid: machine.user.uid,
-    hidden: () => hiddenFromSteps(fleet.last.fleet),
-    clock,
-  });
-  const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
-  if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) void containerRunner.endLeftovers();
-  const hidden = (): readonly string[] => hiddenFromSteps(fleet.last.fleet);
-  const sandbox = { ...secrets, fleet: id, bubblewrap, delegated, uid: machine.user.uid, hidden, clock };
-  const runner = createRunner(
-    createHostRunner({ ...secrets, stages, bubblewrap, clock }),
-    createBubblewrapRunner({ ...sandbox, stages }),
-    containerRunner,
-  );
-  const digests = createDigestMemo(clock);
   const packages = packagesOn(context);
-  const releaseOptions: LocalReleaseOptions = {
+  const planning: HostOptions['release'] = {
     packages,
-    digests,
     fleet: () => fleet.last.fleet,
-    machine: machine.name,
-    directories,
     source,
     authorizations,
     builds,
     served: (target) => builtLast(context.store, target),
     bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(context.store)),
     otherMachine: (name) => agents.forPlanning(name),
-    runner,
-    key: authority.signingKey,
-    signer: (target) => publicSigner(keyring, target),
-    uid: machine.user.uid,
     machineFacts: {
-      endsProvable: () => workload.capabilities.provesAllProcessesGone,
       barTo: (address, target) => barFor({ router, routes }, fleet.last.fleet, target, address),
-      sandbox: rehearsalSandbox,
       carried: async (target) => (await (await packaged())?.secretNames(target)) ?? [],
     },
-    clock,
-    ids,
     installed: [
       {
         target: OBSERVER_TARGET,
@@ -245,7 +192,37 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       },
     ],
   };
-  const local = withImages(context, withBuildLogs(directories.logs, createLocalReleaseService(releaseOptions)));
+  const host = await openHost(
+    {
+      fleet: id,
+      machine: machine.name,
+      name: id,
+      directories,
+      uid: machine.user.uid,
+      environment: machine.account.environment,
+      key: authority,
+      keyring,
+      secrets,
+      release: planning,
+      settings: () => fleet.last.fleet,
+      hidden: () => hiddenFromSteps(fleet.last.fleet),
+      observerEndpoint: (target) =>
+        target === OBSERVER_TARGET ? null : { socket: presenceSocket(directories), keyId, publicKey },
+      attendantSocket: join(directories.runtime, 'attendant.sock'),
+      whoseLog: whoseLog(context.store),
+      log: (part, text) => context.log.info({ part }, text),
+      warn: (part, text, target) => context.log.warn({ part, target }, text),
+      clock,
+      timers,
+      ids,
+    },
+    openLinuxRuntime,
+  );
+  const { workload, lease, channel, attendant, runner, digests, mover, linux } = host.drivers;
+  const { delegated, rehearsalSandbox } = linux;
+  const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
+  if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
+  const local = host.release;
   // The files' bytes are what counts, at the very moment of planning.
   const planAny: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(context, request.target);
@@ -254,7 +231,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     if (!planned.ok) return planned;
     const { plan } = planned.value;
     if (agents.at(plan.machine) !== null) return planned;
-    const usable = await admitDrivers(context, plan, request.retained === undefined);
+    const usable = await admitDrivers(context, linux, plan, request.retained === undefined);
     if (!usable.ok) return usable;
     // A retained release is not built again.
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
@@ -263,10 +240,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const readable = await checkReadable(plan.target, needed, secrets);
     return readable.ok ? planned : readable;
   };
-  const tools = createTools(context, sandbox, local, digests);
   const release: ReleaseService = {
     ...local,
-    seal: tools.seal,
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async collect(keep, before) {
@@ -277,38 +252,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       });
     },
   };
-  const lease = createSqliteLease();
-  const workload = createProcessDriver({
-    ...secrets,
-    lease,
-    managers: managersOn(context),
-    bubblewrap,
-    digests,
-    fleet: id,
-    delegated,
-    machine: machine.name,
-    roots: { runtime: directories.runtime, logs: directories.logs, scratch: join(directories.state, '.scratch') },
-    rehearsal: {
-      directory: join(directories.state, 'rehearsals'),
-      ...(machine.user.uid === 0 ? { copies: join(directories.releases, '.rehearsals') } : {}),
-      rehearser: rehearserProgram(),
-      sandbox: rehearsalSandbox,
-    },
-    authorityKey: authority.signingKey,
-    signerKeyFor: async (target, keyId) => {
-      const key = await keyring.signer(target, keyId);
-      return key.ok ? ok(key.value.signingKey) : key;
-    },
-    compiled: tools.compiled,
-    observerEndpoint: (target) =>
-      target === OBSERVER_TARGET ? null : { socket: presenceSocket(directories), keyId, publicKey },
-    artifactFile: (release, artifact, path) => join(releaseDirectory(directories.releases, release), artifact, path),
-    clock,
-    timers,
-  });
-  void endRehearsals(workload, (text) => context.log.warn({ part: 'rehearsals' }, text));
-  // A manager may have kept a name over a reboot. What fails here is tried again at the next retirement.
-  void workload.clearManagers(null).catch((error: unknown) => context.log.warn({ part: 'managers' }, String(error)));
   const backup = createBackupDriver({
     scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
@@ -360,28 +303,11 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     clock,
     timers,
   });
-  const { channel, attendant } = connectPrograms(workload, {
-    audience,
-    authorityKey: authority.signingKey,
-    anchors: (target) => keyring.anchors(target),
-    attendant: {
-      program: attendantProgram(),
-      build: attendantBuild(),
-      controlSocket: join(directories.runtime, 'attendant.sock'),
-      stateFile: join(directories.state, 'attendant.json'),
-      logFile: join(directories.logs, 'attendant.log'),
-      onSpawn: (pid) => moveToScope(delegated, pid),
-    },
-    clock,
-    timers,
-    ids,
-    log: (part, text) => context.log.info({ part }, text),
-  });
-  const trial = { fleet: id, bubblewrap, delegated, uid: machine.user.uid, timers };
   const parts = {
+    hosts: createHosts(context, agents, { ...host, release }, packages),
     agents,
     release,
-    mover: () => loadReleaseMover(releaseOptions),
+    mover,
     readSecret: (secret: SecretGrant) => readSecret(secret, secrets),
     source,
     subjects,
@@ -389,7 +315,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     builds,
     packages,
     runner,
-    contracts: tools.contracts,
     delegated,
     workload,
     channel,
@@ -409,7 +334,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     link,
     bootstrap,
   };
-  return ok({ ...parts, trySandbox: () => trySandbox(trial), rehearsalSandbox });
+  return ok({ ...parts, trySandbox: () => linux.trySandbox(), rehearsalSandbox });
 }
 
 /** I11: no mount of a runner shows what the authority keeps, any target's state, or the file of a secret. */
@@ -420,12 +345,6 @@ export function hiddenFromSteps(fleet: Fleet): readonly string[] {
     ...Object.values(secret).flatMap(({ file }) => file ?? []),
   ]);
   return [root, ...Object.values(directories), ...bound];
-}
-
-/** What a dead daemon left of rehearsals is ended beside everything else: nobody waits for it. */
-async function endRehearsals(workload: ProcessDriver, log: (text: string) => void): Promise<void> {
-  const left = await workload.endRehearsals().catch((error: unknown) => [String(error)]);
-  for (const why of left) log(why);
 }
 
 const gitMissing = (): Outcome<never> =>

@@ -7,7 +7,7 @@ import {
   type TargetStatus,
   type Version,
 } from '@idunn/client';
-import { keyAnswer, logReader } from '@idunn/drivers';
+import { keyAnswer } from '@idunn/drivers';
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
@@ -41,10 +41,8 @@ import { createGraph } from './graph/graph.ts';
 import { graphViews } from './graph/view.ts';
 import { rotateSigner } from './keys/rotation.ts';
 import { readLadder, runCommand } from './ladder.ts';
-import { whoseLog } from './logs/whose-log.ts';
 import { attendedElsewhere, plannedUser } from './machines/attended.ts';
 import { combinationChecks } from './machines/combinations-check.ts';
-import { logsWhereTheyAre } from './machines/logs.ts';
 import { placesOfMachine, whyBoundMachineRefuses, whyMachineRefuses } from './machines/refusals.ts';
 import { firstLink } from './observer/first-link.ts';
 import { pushParts } from './pushes.ts';
@@ -108,6 +106,7 @@ export function apiParts(
       return key.ok ? key.value.record.publicKey : null;
     },
   });
+  const hostOf = (target: string) => drivers.hosts.on(engine.machineOf(target));
   const secrets = secretParts(context);
   const releases = releaseParts(context, drivers, engine.releases);
   return {
@@ -205,11 +204,11 @@ export function apiParts(
       const { ladder } = (await fleet.read()).fleet;
       return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));
     }),
-    logs: logsWhereTheyAre(
-      logReader(directories.logs, drivers.workload, whoseLog(store)),
-      (target) => drivers.agents.at(engine.machineOf(target)),
-      machine.ids,
-    ),
+    logs: {
+      tail: (target, ...asked) => hostOf(target).logs.tail(target, ...asked),
+      list: (target) => hostOf(target).logs.list(target),
+      read: (target, ...asked) => hostOf(target).logs.read(target, ...asked),
+    },
     changeStop: stopChanger({
       state: directories.state,
       uid: machine.user.uid,
@@ -239,7 +238,7 @@ export function apiParts(
     certificates,
     doctor: async () => [
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
-      ...(await driverChecks(context)),
+      ...(await driverChecks(context, drivers.hosts.local.drivers.linux)),
       ...(await proxyChecks(context, drivers.routes)),
       ...(await drivers.routes.allowChecks()),
       ...(await certificates.doctor()),

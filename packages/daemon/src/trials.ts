@@ -1,11 +1,13 @@
 import type { RoutePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
+import type { LinuxDrivers } from '@idunn/host';
 import { catalogue } from '@idunn/kernel';
 import { compileRoute, fleetOn, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
-import { MANAGERS } from './managers.ts';
 import { PROXIES } from './routes/proxies.ts';
+
+const MANAGERS: readonly ManagerContract['driver'][] = ['systemd', 'container', 'nomad'];
 
 /** A driver other than the built-in ones. */
 export interface DriverUse {
@@ -18,15 +20,15 @@ export interface DriverUse {
 /** The drivers that a target needs of the machine. No other driver is ever tried, or loaded. */
 export function usesOf(
   context: DaemonContext,
+  linux: LinuxDrivers,
   workload: ManagerContract['driver'] | undefined,
   route: RouteContract | null,
   runners: Readonly<Record<string, { readonly kind: string }>>,
 ): readonly DriverUse[] {
   const uses: DriverUse[] = [];
-  if (workload !== undefined)
-    uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(context) });
+  if (workload !== undefined) uses.push({ driver: workload, verb: 'runs', trial: () => linux.tryDriver(workload) });
   if (Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile')) {
-    uses.push({ driver: 'container runner', verb: 'builds', trial: () => tryContainerRunner(context) });
+    uses.push({ driver: 'container runner', verb: 'builds', trial: () => linux.tryDriver('container') });
   }
   if (route === null) return uses;
   const carrier = carrierFor(route);
@@ -38,18 +40,12 @@ export function usesOf(
   return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;
 }
 
-async function tryContainerRunner({ fleet, machine }: DaemonContext): Promise<DriverTrial> {
-  const { engineSocket, tryContainers } = await import('@idunn/drivers/containers');
-  const runtime = machine.account.environment['XDG_RUNTIME_DIR'];
-  return tryContainers(engineSocket(fleet.last.fleet.containers?.socket, runtime));
-}
-
 /** Which driver the bindings name for what, and what it proves. Targets with the same answer share a line. */
-export async function driverChecks(context: DaemonContext): Promise<readonly DoctorCheck[]> {
+export async function driverChecks(context: DaemonContext, linux: LinuxDrivers): Promise<readonly DoctorCheck[]> {
   const asked = [...fleetOn(context.fleet.last.fleet, context.machine.name).bindings].flatMap(([target, bound]) => {
     const { driver } = bound.binding.workload;
-    const workload = Object.hasOwn(MANAGERS, driver) ? (driver as ManagerContract['driver']) : undefined;
-    return usesOf(context, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
+    const workload = MANAGERS.find((one) => one === driver);
+    return usesOf(context, linux, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
       ...use,
       target,
     }));

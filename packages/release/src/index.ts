@@ -45,7 +45,7 @@ export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderF
 export { createContractChecker } from './contracts/checker.ts';
 export { type ContractChange, contractChanges, pairOf } from './contracts/documents.ts';
 export { createWorkbench } from './contracts/workbench.ts';
-export { type AgentFile, parseAgentFile } from './fleet/agent-file.ts';
+export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';

@@ -26,8 +26,9 @@ export const ROOMS: Readonly<
     may: ['kernel', 'release', 'readiness', 'authority', 'region', 'ladder', 'router'],
     inFolder: { client: 'ladder-idunn' },
   },
-  machine: { may: ['kernel', 'release', 'readiness', 'authority'], inFolder: { client: 'ports' } },
-  agent: { may: ['kernel', 'release', 'readiness', 'authority', 'machine', 'attendant', 'drivers'] },
+  host: { may: ['kernel', 'release', 'readiness', 'authority', 'attendant', 'drivers'] },
+  machine: { may: ['kernel', 'release', 'readiness', 'authority', 'host'], inFolder: { client: 'ports' } },
+  agent: { may: ['kernel', 'release', 'readiness', 'authority', 'machine', 'host', 'drivers'] },
   client: { may: ['kernel'] },
   daemon: {
     may: [
@@ -41,6 +42,7 @@ export const ROOMS: Readonly<
       'observer',
       'attendant',
       'drivers',
+      'host',
       'machine',
       'client',
     ],

@@ -2,14 +2,11 @@ import type { LogReader, LogRequest, TimedLine } from '@idunn/drivers';
 import type { Ids } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 
-/** Reads each target's logs on the machine where it is. */
-export const logsWhereTheyAre = (own: LogReader, at: (target: string) => RemotePorts | null, ids: Ids): LogReader => ({
-  tail: (target, ...asked) => at(target)?.workload.logTail(target, ...asked) ?? own.tail(target, ...asked),
-  list: (target) => at(target)?.upkeep.logs(target) ?? own.list(target),
-  read(target, asked, signal) {
-    const remote = at(target);
-    return remote === null ? own.read(target, asked, signal) : pages(remote, target, ids.fresh('log'), asked, signal);
-  },
+/** Reads the logs of an agent's machine. */
+export const remoteLogs = (remote: RemotePorts, ids: Ids): LogReader => ({
+  tail: (...asked) => remote.workload.logTail(...asked),
+  list: (target) => remote.upkeep.logs(target),
+  read: (target, asked, signal) => pages(remote, target, ids.fresh('log'), asked, signal),
 });
 
 /** The next page is asked for only when this one is taken, so a slow reader fills no queue. */

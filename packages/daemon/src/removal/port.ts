@@ -5,7 +5,6 @@ import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasDynamicUser, removeBuilds } from '@idunn/release';
 import { removeCertificates } from '../certificates/removal.ts';
-import { collectImages } from '../containers.ts';
 import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
@@ -17,6 +16,7 @@ interface RemovalDrivers extends StateDrivers {
   readonly packages: { readonly store: Pick<Drivers['packages']['store'], 'goneElsewhere'> };
   readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers' | 'releaseUsers'>;
   readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
+  readonly hosts?: Drivers['hosts'];
   readonly routeFiles?: Drivers['routeFiles'];
   readonly routeSettings?: Pick<Drivers['routeSettings'], 'forget'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
@@ -107,12 +107,12 @@ async function buildsOf({ store }: DaemonContext, target: string) {
 
 export async function removeBuildsOf(
   context: DaemonContext,
-  { runner }: RemovalDrivers,
+  { runner, hosts }: RemovalDrivers,
   target: string,
 ): Promise<void> {
   const { directories, authority, machine } = context;
   const { inputs, recorded } = await buildsOf(context, target);
   const { keyId } = authority.record;
   await removeBuilds({ target, directories, recorded, keyId, inputs, runner, clock: machine.clock });
-  await collectImages(context);
+  await hosts?.local.drivers.linux.containers.collectImages();
 }

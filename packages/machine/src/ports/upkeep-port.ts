@@ -1,6 +1,7 @@
-import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { ObservedRuntime } from '@idunn/readiness';
-import type { AuditCheck, Plan, StateContract } from '@idunn/release';
+import type { HostUpkeep } from '@idunn/host';
+import type { Outcome } from '@idunn/kernel';
+
+export type { AttendedProgram, ReleaseFindings, TargetFiles } from '@idunn/host';
 
 /** The most text in one page of a log. */
 export const LOG_PAGE_BYTES = 65_536;
@@ -27,57 +28,9 @@ export interface LogPage {
   readonly isLast: boolean;
 }
 
-/** What `idunn verify` needs of the disk and of the processes beside the main one. */
-export interface ReleaseFindings {
-  readonly checks: readonly AuditCheck[];
-  readonly entryPlace: { readonly device: string; readonly inode: string } | null;
-  readonly companions: readonly {
-    readonly name: string;
-    readonly pid: number;
-    readonly observed: Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>;
-  }[];
-}
-
-export interface AttendedProgram {
-  readonly activation: string;
-  readonly state: 'warming' | 'active' | 'degraded' | 'failed' | null;
-  readonly inARow: number;
-  readonly reading: {
-    readonly good: boolean;
-    readonly said: string;
-    readonly status: number | null;
-    readonly body: string | null;
-    readonly tookMs: number;
-    readonly ageMs: number;
-  } | null;
-}
-
-/** What the daemon's records name of a target on that machine. */
-export interface TargetFiles {
-  readonly activations: readonly string[];
-  readonly releases: readonly Digest[];
-  /** Pinned inputs that no other target uses. */
-  readonly inputs: readonly Digest[];
-}
-
-/** What the daemon's commands ask of a machine beside the engine. Every call can be repeated. */
-export interface UpkeepPort {
+/** The host's upkeep on the connection, with its logs cut into pages. */
+export interface UpkeepPort extends HostUpkeep {
   logs(target: string): Promise<readonly KeptLog[]>;
   /** Pages count from 0, and only the last or the next one can be had. Secrets are taken out on the machine (F30). */
   logPage(target: string, reading: LogReading, page: number, signal: AbortSignal): Promise<Outcome<LogPage>>;
-  redact(target: string, activation: string, text: string): Promise<string>;
-  attended(target: string): Promise<readonly AttendedProgram[]>;
-  /** Reads every byte of the release, and checks its provenance by the machine's key. */
-  audit(
-    target: string,
-    asked: { readonly plan: Plan; readonly release: Digest; readonly activation: string; readonly sealedAtMs: number },
-    signal: AbortSignal,
-  ): Promise<ReleaseFindings>;
-  releaseDirectory(target: string, release: Digest): Promise<string>;
-  /** Each path with its links followed; `null` for one that is not there. */
-  realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;
-  /** Closes the state's files, so that its disk can be unmounted. */
-  closeState(target: string, state: StateContract): Promise<null>;
-  removeState(target: string, state: StateContract): Promise<Outcome<'erased'>>;
-  removeFiles(target: string, files: TargetFiles): Promise<Outcome<'erased'>>;
 }

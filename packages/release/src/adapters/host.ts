@@ -21,7 +21,7 @@ import { accountOf, groupOf, uidOf } from './accounts.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, isErrno } from './files.ts';
 
-export interface HostOptions {
+export interface HostFactsOptions {
   readonly digests: DigestMemo;
   /** The user that Idunn runs as. */
   readonly uid: number;
@@ -37,7 +37,15 @@ export interface HostOptions {
 }
 
 /** Looks at this machine. */
-export function createHost({ digests, uid, signer, barTo, endsProvable, sandbox, carried }: HostOptions): HostPort {
+export function createHost({
+  digests,
+  uid,
+  signer,
+  barTo,
+  endsProvable,
+  sandbox,
+  carried,
+}: HostFactsOptions): HostPort {
   return {
     async look(questions: HostQuestions): Promise<HostFacts> {
       const trust = new PathTrust(uid);

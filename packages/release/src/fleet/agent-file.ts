@@ -18,13 +18,18 @@ const caFile = ownPath.optional();
 
 /** TOML gives a line that is added at the end of a file to the last table, and any name would do there. */
 const label = program.refine(
-  (name) => !/^(?:targets|directory|places|replaces)$/.test(name),
+  (name) => !/^(?:targets|powers|directory|places|replaces)$/.test(name),
   'a field of the top level, which belongs above the first [table]',
 );
+
+/** What an agent does only when `powers` names it. */
+export const AGENT_POWERS = ['systemd', 'containers', 'nomad', 'compile'] as const;
+export type AgentPower = (typeof AGENT_POWERS)[number];
 
 export const agentShape = {
   schema: z.literal('idunn.agent/v1'),
   targets: list(target),
+  powers: list(z.enum(AGENT_POWERS)),
   directory: ownPath.optional(),
   places: list(ownPath),
   replaces: list(z.string().regex(/^[^\p{Cc}*?[-][^\p{Cc}*?[]{0,254}$/u, 'the name of one unit or scheduled task')),

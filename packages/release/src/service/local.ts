@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Clock, type Evidence, type Ids, ok, type SigningKey } from '@idunn/kernel';
 import { createDigestMemo, type DigestMemo } from '../adapters/digest-memo.ts';
 import { readPolicy } from '../adapters/fleet-loader.ts';
-import { createHost, type HostOptions } from '../adapters/host.ts';
+import { createHost, type HostFactsOptions } from '../adapters/host.ts';
 import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
 import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
@@ -47,7 +47,7 @@ export interface LocalReleaseOptions {
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
   readonly uid: number;
   /** What only the other drivers know of this machine. */
-  readonly machineFacts?: Pick<HostOptions, 'barTo' | 'endsProvable' | 'sandbox' | 'carried'>;
+  readonly machineFacts?: Pick<HostFactsOptions, 'barTo' | 'endsProvable' | 'sandbox' | 'carried'>;
   readonly clock: Clock;
   readonly ids: Ids;
   readonly installed?: readonly InstalledTarget[];

@@ -2,7 +2,7 @@ import { readFile, realpath } from 'node:fs/promises';
 import { release as kernel } from 'node:os';
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
-import { type BubblewrapRunnerOptions, createBubblewrapRunner } from '@idunn/drivers';
+import { createBubblewrapRunner } from '@idunn/drivers';
 import { type Json, ok } from '@idunn/kernel';
 import {
   type ContractPort,
@@ -12,24 +12,24 @@ import {
   type DigestMemo,
   type ReleasePort,
 } from '@idunn/release';
-import type { DaemonContext } from './context.ts';
+import type { HostOptions } from '../options.ts';
+import type { LinuxDrivers } from '../runtime/port.ts';
 
 /** What runs in a sandbox over sealed files: the checkers of contracts, and compilers. */
 export interface Tools {
   readonly contracts: ContractPort;
   /** Also compiles, so that a compiler's refusal ends the deployment before anything starts (I7). */
   readonly seal: ReleasePort['seal'];
-  /** The checked files of a launch. Where one cannot be had, the program gets the sealed file (I9). */
+  /** The checked files of a launch. If one cannot be compiled, the program gets the sealed file (I9). */
   readonly compiled: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
 }
 
 export function createTools(
-  { machine, directories, fleet, authority, log }: DaemonContext,
-  sandbox: Omit<BubblewrapRunnerOptions, 'stages' | 'bubblewrap'> & { readonly bubblewrap: () => string | null },
+  { directories, settings, key, warn, clock, ids }: HostOptions,
+  sandbox: LinuxDrivers['steps'],
   local: Pick<ReleasePort, 'seal' | 'installed'>,
   digests: DigestMemo,
 ): Tools {
-  const { clock, ids } = machine;
   const { releases } = directories;
   const stages = join(directories.cache, 'tools');
   const workbench = createWorkbench({ stages, releases, ids, runner: createBubblewrapRunner({ ...sandbox, stages }) });
@@ -42,9 +42,9 @@ export function createTools(
       sandbox: bubblewrap === null ? null : await digests.digest(await realpath(bubblewrap)),
     };
   };
-  const cache = createCompiledCache({ releases, key: authority.signingKey, clock, workbench, digests, machine: facts });
+  const cache = createCompiledCache({ releases, key: key.signingKey, clock, workbench, digests, machine: facts });
   return {
-    contracts: createContractChecker(() => fleet.last.fleet.checkers ?? {}, workbench),
+    contracts: createContractChecker(() => settings().checkers ?? {}, workbench),
     async seal(plan, signal, progress) {
       const sealed = await local.seal(plan, signal, progress);
       if (!sealed.ok || plan.launch?.compiled === undefined) return sealed;
@@ -53,7 +53,7 @@ export function createTools(
       return made.ok ? ok({ ...sealed.value, stepsMs: sealed.value.stepsMs + clock.monotonicMs() - begunMs }) : made;
     },
     async compiled({ target, launch, release }) {
-      const say = (text: string): void => log.warn({ part: 'compiled', target }, text);
+      const say = (text: string): void => warn('compiled', text, target);
       const sealed = await local.installed(release);
       const files = sealed.ok ? await cache(launch, sealed.value, new AbortController().signal, say) : sealed;
       if (!files.ok) say(`it starts from the sealed files: ${files.refusal.reason}`);

@@ -1,40 +1,19 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  type AttendantDriver,
-  deleteState,
-  gitCachesOf,
-  type Keyring,
-  logReader,
-  removeActivations,
-  type SqliteLease,
-  type WiredWorkload,
-} from '@idunn/drivers';
-import { type Clock, type KeyFile, ok, type Timers } from '@idunn/kernel';
+import { deleteState, gitCachesOf, removeActivations } from '@idunn/drivers';
+import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { UpkeepPort } from '@idunn/machine';
-import { auditInThread, type Directories, type RunnerPort, releaseDirectory, removeBuilds } from '@idunn/release';
-import { logPages } from './log-pages.ts';
+import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
+import type { SharedDrivers } from '../host.ts';
+import type { HostOptions } from '../options.ts';
+import type { Runtime } from '../runtime/port.ts';
+import type { HostUpkeep } from './port.ts';
 
-export interface UpkeepContext {
-  readonly directories: Directories;
-  readonly key: KeyFile;
-  readonly keyring: Pick<Keyring, 'remove'>;
-  readonly workload: WiredWorkload;
-  readonly attendant: Pick<AttendantDriver, 'attended'>;
-  readonly lease: Pick<SqliteLease, 'release'>;
-  readonly runner: Pick<RunnerPort, 'endAll'>;
-  readonly clock: Clock;
-  readonly timers: Timers;
-}
-
-/** What the daemon's commands ask of this machine. The guard has seen each call before. */
-export function createUpkeep(context: UpkeepContext): UpkeepPort {
-  const { directories, key, keyring, workload, attendant, lease, runner, clock, timers } = context;
-  const logs = logReader(directories.logs, workload);
+export function createUpkeep(
+  { directories, key, keyring, clock }: Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'clock'>,
+  { workload, attendant, lease, runner }: Runtime & SharedDrivers,
+): HostUpkeep {
   return {
-    logs: (target) => logs.list(target),
-    logPage: logPages(logs, timers),
     redact: (_target, activation, text) => workload.redact(activation, text),
     async attended(target) {
       const all = await attendant.attended([target]);

@@ -1,0 +1,34 @@
+import type { MachinePorts } from '@idunn/authority';
+import type { AttendantDriver, ChannelDriver, LogReader, SqliteLease } from '@idunn/drivers';
+import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
+import type { Runtime } from './runtime/port.ts';
+import type { HostUpkeep } from './upkeep/port.ts';
+
+/** One machine, as the daemon sees it. On an agent's machine, every call may throw `MachineSilent`. */
+export interface Host extends Omit<MachinePorts, 'route'> {
+  readonly logs: LogReader;
+  readonly upkeep: HostUpkeep;
+}
+
+/** The host of the machine that this process runs on. */
+export interface LocalHost<R extends Runtime = Runtime> extends Host {
+  readonly release: ReleaseService;
+  /** What planning needs to know about this machine. */
+  readonly facts: HostPort;
+  /** For features that exist only on the daemon's machine, such as adoption and regions. Others use `Host`. */
+  readonly drivers: R & SharedDrivers;
+  /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
+  readonly beginAttending: () => void;
+  /** Closes connections and files. Programs and helpers keep running. */
+  readonly close: () => Promise<void>;
+}
+
+/** The drivers that are the same on every system. */
+export interface SharedDrivers {
+  readonly lease: SqliteLease;
+  readonly digests: DigestMemo;
+  readonly channel: ChannelDriver;
+  /** Holds the lease connection for programs that do not use the SDK. */
+  readonly attendant: AttendantDriver;
+  readonly mover: () => Promise<ReleaseMover>;
+}

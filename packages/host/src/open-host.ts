@@ -1,0 +1,80 @@
+import { join } from 'node:path';
+import { attendantBuild, attendantProgram } from '@idunn/attendant';
+import {
+  attendWatched,
+  connectPrograms,
+  createSqliteLease,
+  logReader,
+  programPorts,
+  type WorkloadDriverOptions,
+} from '@idunn/drivers';
+import { ok } from '@idunn/kernel';
+import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
+import type { LocalHost } from './host.ts';
+import type { HostOptions } from './options.ts';
+import { createReleases } from './release/release.ts';
+import type { Runtime, RuntimeContext } from './runtime/port.ts';
+import { createUpkeep } from './upkeep/upkeep.ts';
+
+/** Creates everything that touches this machine. `openRuntime` supplies the drivers that differ by system. */
+export async function openHost<R extends Runtime>(
+  options: HostOptions,
+  openRuntime: (context: RuntimeContext) => Promise<R>,
+): Promise<LocalHost<R>> {
+  const { fleet, machine, name, directories, key, keyring, hidden, log, clock, timers, ids } = options;
+  const [digests, lease] = [createDigestMemo(clock), createSqliteLease()];
+  const runtime = await openRuntime({
+    ...{ host: options, name, directories, digests, lease, hidden, log },
+    stages: stagesDirectory(directories.cache),
+    options: { ...workloadOptions(options), compiled: async (request) => tools?.compiled(request) ?? {} },
+  });
+  const { workload } = runtime;
+  const { release, tools, facts, mover } = createReleases(options, runtime, digests);
+  const { channel, attendant } = connectPrograms(workload, {
+    audience: { fleet, machine },
+    authorityKey: key.signingKey,
+    anchors: (target) => keyring.anchors(target),
+    attendant: {
+      program: attendantProgram(),
+      build: attendantBuild(),
+      controlSocket: options.attendantSocket,
+      stateFile: join(directories.state, 'attendant.json'),
+      logFile: join(directories.logs, 'attendant.log'),
+      onSpawn: (pid) => runtime.onHelper?.(pid),
+    },
+    ...{ clock, timers, ids, log },
+  });
+  const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
+  const drivers = { ...runtime, lease, digests, channel, attendant, mover };
+  return {
+    ...programPorts(drivers),
+    release,
+    ...(tools && { contracts: tools.contracts }),
+    logs: logReader(directories.logs, workload, options.whoseLog),
+    upkeep: createUpkeep(options, drivers),
+    facts,
+    drivers,
+    beginAttending: () => attending.begin(),
+    async close() {
+      channel.closeAll();
+      attendant.letGo();
+      await lease.close();
+      workload.close();
+    },
+  };
+}
+
+function workloadOptions(options: HostOptions): WorkloadDriverOptions {
+  const { fleet, machine, directories, key, keyring, secrets, observerEndpoint, clock } = options;
+  return {
+    ...secrets,
+    ...{ fleet, machine, observerEndpoint, clock },
+    roots: { runtime: directories.runtime, logs: directories.logs },
+    authorityKey: key.signingKey,
+    async signerKeyFor(target, keyId) {
+      const signer = await keyring.signer(target, keyId);
+      return signer.ok ? ok(signer.value.signingKey) : signer;
+    },
+    artifactFile: (release, artifact, path) => join(releaseDirectory(directories.releases, release), artifact, path),
+  };
+}

@@ -1,0 +1,35 @@
+import { publicSigner, withBuildLogs } from '@idunn/drivers';
+import {
+  createHost,
+  createLocalReleaseService,
+  type DigestMemo,
+  type LocalReleaseOptions,
+  loadReleaseMover,
+  type ReleaseService,
+} from '@idunn/release';
+import type { HostOptions } from '../options.ts';
+import type { Runtime } from '../runtime/port.ts';
+import { withImages } from './images.ts';
+import { createTools } from './tools.ts';
+
+/** Creates the service that builds, seals and installs releases on this machine. */
+export function createReleases(host: HostOptions, { runner, machineFacts, linux }: Runtime, digests: DigestMemo) {
+  const { machine, directories, key, keyring, uid, clock, ids } = host;
+  const options = {
+    ...host.release,
+    ...{ machine, directories, runner, uid, digests, clock, ids },
+    key: key.signingKey,
+    signer: (target) => publicSigner(keyring, target),
+    machineFacts: { ...machineFacts, ...host.release.machineFacts },
+  } satisfies LocalReleaseOptions;
+  const plain = withBuildLogs(directories.logs, createLocalReleaseService(options));
+  const service = linux === undefined ? plain : withImages(linux.containers, plain);
+  const tools = linux && createTools(host, linux.steps, service, digests);
+  const release: ReleaseService = tools === undefined ? service : { ...service, seal: tools.seal };
+  return {
+    release,
+    tools,
+    facts: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
+    mover: () => loadReleaseMover(options),
+  };
+}

@@ -1,0 +1,45 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DriverTrial, ProcessManager } from '@idunn/drivers';
+import type { ReleaseImages } from '@idunn/drivers/containers';
+import { releaseDirectory } from '@idunn/release';
+import type { HostOptions } from '../options.ts';
+
+/** The container engine of this machine. Its driver is loaded at the first use. */
+export interface Containers {
+  readonly socket: () => Promise<string>;
+  open(): Promise<ProcessManager>;
+  trial(): Promise<DriverTrial>;
+  images(): Promise<ReleaseImages>;
+  /** Removes the images of releases that are gone. */
+  collectImages(): Promise<void>;
+}
+
+export function createContainers({ name: fleet, directories, environment, settings, timers }: HostOptions): Containers {
+  const directory = join(directories.state, 'images');
+  async function load() {
+    const driver = await import('@idunn/drivers/containers');
+    // The engine may be started, or named in the settings, after a first refusal.
+    const socket = (): string => driver.engineSocket(settings().containers?.socket, environment['XDG_RUNTIME_DIR']);
+    const engine = new driver.ContainerEngine(socket);
+    const images = new driver.ReleaseImages({
+      engine,
+      fleet,
+      directory,
+      releaseDirectory: (release) => releaseDirectory(directories.releases, release),
+    });
+    const manager = driver.createContainerManager({ engine, images, fleet, runtime: directories.runtime, timers });
+    return { socket, images, manager, trial: () => driver.tryContainers(socket()) };
+  }
+  let loading: ReturnType<typeof load> | undefined;
+  const loaded = () => (loading ??= load());
+  return {
+    socket: async () => (await loaded()).socket(),
+    open: async () => (await loaded()).manager,
+    trial: async () => (await loaded()).trial(),
+    images: async () => (await loaded()).images,
+    async collectImages() {
+      if (existsSync(directory)) await (await loaded()).images.collect();
+    },
+  };
+}

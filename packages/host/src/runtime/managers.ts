@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
+import type { HostOptions } from '../options.ts';
+import type { Containers } from './containers.ts';
+
+type Driver = ManagerContract['driver'];
+
+/** Both methods load the driver with `await import`, so a machine that does not use it never has it in memory. */
+interface ManagerEntry {
+  /** Called once. It also succeeds while the outside system is down. */
+  open(): Promise<ProcessManager>;
+  trial(): Promise<DriverTrial>;
+}
+
+/** The process managers: systemd, a container engine and Nomad. */
+export function createManagers(
+  { name: fleet, directories: { runtime, state }, settings, timers }: HostOptions,
+  containers: Containers,
+): Managers & { readonly tryDriver: (driver: Driver) => Promise<DriverTrial> } {
+  const nomad = () => nomadSettingsOf(settings());
+  const entries: Record<Driver, ManagerEntry> = {
+    systemd: {
+      open: async () => (await import('@idunn/drivers/systemd')).createSystemd({ fleet, runtime, timers }),
+      trial: async () => (await import('@idunn/drivers/systemd')).trySystemd(timers),
+    },
+    container: containers,
+    nomad: {
+      async open() {
+        const { NomadManager } = await import('@idunn/drivers/nomad');
+        return new NomadManager({ fleet, runtime, timers, settings: nomad });
+      },
+      trial: async () => (await import('@idunn/drivers/nomad')).tryNomad(nomad()),
+    },
+  };
+  return {
+    // A manager may remember a name over a reboot, but the runtime directory does not survive one.
+    directory: join(state, 'managed'),
+    async open(driver) {
+      if (Object.hasOwn(entries, driver)) return ok(await entries[driver].open());
+      return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
+    },
+    tryDriver: (driver) => entries[driver].trial(),
+  };
+}

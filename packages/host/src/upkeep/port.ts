@@ -1,0 +1,56 @@
+import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { ObservedRuntime } from '@idunn/readiness';
+import type { AuditCheck, Plan, StateContract } from '@idunn/release';
+
+/** What `idunn verify` needs of the disk and of the processes beside the main one. */
+export interface ReleaseFindings {
+  readonly checks: readonly AuditCheck[];
+  readonly entryPlace: { readonly device: string; readonly inode: string } | null;
+  readonly companions: readonly {
+    readonly name: string;
+    readonly pid: number;
+    readonly observed: Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>;
+  }[];
+}
+
+export interface AttendedProgram {
+  readonly activation: string;
+  readonly state: 'warming' | 'active' | 'degraded' | 'failed' | null;
+  readonly inARow: number;
+  readonly reading: {
+    readonly good: boolean;
+    readonly said: string;
+    readonly status: number | null;
+    readonly body: string | null;
+    readonly tookMs: number;
+    readonly ageMs: number;
+  } | null;
+}
+
+/** What the daemon's records name of a target on that machine. */
+export interface TargetFiles {
+  readonly activations: readonly string[];
+  readonly releases: readonly Digest[];
+  /** Pinned inputs that no other target uses. */
+  readonly inputs: readonly Digest[];
+}
+
+/** What the daemon's commands ask of a machine, beside the engine's calls. Every call can be repeated. */
+export interface HostUpkeep {
+  /** Takes the secrets of an activation out of a text (F30). */
+  redact(target: string, activation: string, text: string): Promise<string>;
+  attended(target: string): Promise<readonly AttendedProgram[]>;
+  /** Reads every byte of the release, and checks its provenance by the machine's key. */
+  audit(
+    target: string,
+    asked: { readonly plan: Plan; readonly release: Digest; readonly activation: string; readonly sealedAtMs: number },
+    signal: AbortSignal,
+  ): Promise<ReleaseFindings>;
+  releaseDirectory(target: string, release: Digest): Promise<string>;
+  /** Each path with its links followed; `null` for one that is not there. */
+  realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;
+  /** Closes the state's files, so that its disk can be unmounted. */
+  closeState(target: string, state: StateContract): Promise<null>;
+  removeState(target: string, state: StateContract): Promise<Outcome<'erased'>>;
+  removeFiles(target: string, files: TargetFiles): Promise<Outcome<'erased'>>;
+}
