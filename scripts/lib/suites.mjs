@@ -38,9 +38,18 @@ import { currentCommit, seedOf } from './checkout.mjs';
  */
 
 /** Packages whose tests run in one process. */
-const ONE_PROCESS = ['authority', 'client', 'kernel', 'readiness', 'region', 'release', 'router', 'workload'].map(
-  (name) => `packages/${name}`,
-);
+const ONE_PROCESS = [
+  'authority',
+  'client',
+  'init',
+  'kernel',
+  'readiness',
+  'region',
+  'release',
+  'router',
+  'schemas',
+  'workload',
+].map((name) => `packages/${name}`);
 /** Packages whose tests start many of their programs. */
 const BUILT = ['drivers', 'attendant', 'observer'].map((name) => `packages/${name}`);
 /** Both at once. */

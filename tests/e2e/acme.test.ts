@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { certificateAnswer, certificates } from '@idunn/client/schemas';
+import { certificateAnswer, certificates } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { addSite, certificateOf, orderIncidents, sitePorts, visit } from './lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from './lib/pebble.ts';

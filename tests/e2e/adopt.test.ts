@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { adoption } from '@idunn/client/schemas';
+import { adoption } from '@idunn/schemas';
 import { bootNotesUnit } from './lib/notes-unit.ts';
 import { NO_SERVER } from './lib/server.ts';
 

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
-import { status } from '@idunn/client/schemas';
+import { status } from '@idunn/schemas';
 import { endFleet, fleetProcesses } from '../../scripts/lib/end-fleet.mjs';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet, refusalOf } from './lib/fleet.ts';

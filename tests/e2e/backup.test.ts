@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import type { BackupAnswer } from '@idunn/client';
-import * as schemas from '@idunn/client/schemas';
+import * as schemas from '@idunn/schemas';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';

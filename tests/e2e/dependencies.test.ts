@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { graph } from '@idunn/client/schemas';
+import { graph } from '@idunn/schemas';
 import { makeFleet, type Ran, refusalOf } from './lib/fleet.ts';
 import { addCounter, addRedis, startRedis } from './lib/redis.ts';
 import { freshValue, piped } from './lib/secrets.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { engineEvent, history, inspect, plan, status } from '@idunn/client/schemas';
+import { engineEvent, history, inspect, plan, status } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { type Event, journal, json, type VersionAnswer, writers } from './lib/world.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { regionJoined, regionMoves } from '@idunn/client/schemas';
+import { regionJoined, regionMoves } from '@idunn/schemas';
 import { enableHaproxy, HAPROXY_STEPS, NO_HAPROXY } from './lib/haproxy.ts';
 import { CREDENTIALS, type Host, makeSite, NO_REGION } from './lib/region.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { verify } from '@idunn/client/schemas';
+import { verify } from '@idunn/schemas';
 import { endFleet, fleetProcesses } from '../../scripts/lib/end-fleet.mjs';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import { IDUNN, makeFleet } from './lib/fleet.ts';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { JobStatus } from '@idunn/client';
-import { jobRun, jobs, logLines, status } from '@idunn/client/schemas';
+import { jobRun, jobs, logLines, status } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 

@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { ladderAnswer, problem } from '@idunn/client/schemas';
+import { ladderAnswer, problem } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { authorizerOf, builderOf, buildOf, STAMP, takesFrom } from './lib/ladder.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { RegionAnswer, RegionServiceAnswer } from '@idunn/client';
-import { history, regionJoined, regionMoves, status } from '@idunn/client/schemas';
+import { history, regionJoined, regionMoves, status } from '@idunn/schemas';
 import { CREDENTIALS, type Host, makeSite, NO_REGION } from './lib/region.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LifeAnswer } from '@idunn/client';
-import { lifeAnswer, lifeList } from '@idunn/client/schemas';
+import { lifeAnswer, lifeList } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 

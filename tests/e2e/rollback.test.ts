@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { plan as planSchema, releases as releasesSchema } from '@idunn/client/schemas';
+import { plan as planSchema, releases as releasesSchema } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 import { json, type VersionAnswer } from './lib/world.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { doctor, plan } from '@idunn/client/schemas';
+import { doctor, plan } from '@idunn/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { json, type VersionAnswer } from './lib/world.ts';
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { createClient } from '@idunn/client';
-import { doctor } from '@idunn/client/schemas';
+import { doctor } from '@idunn/schemas';
 import { bootServer, NO_SERVER, type Session } from './lib/server.ts';
 import { EVERY_SECOND, ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { inspect, verify } from '@idunn/client/schemas';
+import { inspect, verify } from '@idunn/schemas';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 
 /** Each check that is not ok, as `check verdict`, with the exit code in front. */

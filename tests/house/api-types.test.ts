@@ -16,7 +16,7 @@ const CUTS: readonly (readonly [file: string, cut: string, error: RegExp])[] = [
 test('a schema that lacks a value or a field which the daemon sends does not compile', (t) => {
   const texts = new Map(
     CUTS.map(([file, cut]) => {
-      const path = join(ROOT, 'packages/client/src/schemas', file);
+      const path = join(ROOT, 'packages/schemas/src', file);
       return [path, readFileSync(path, 'utf8').replace(cut, '')];
     }),
   );

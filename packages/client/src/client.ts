@@ -1,67 +1,95 @@
 import type { IncomingMessage } from 'node:http';
-import type { Answer } from './answer.ts';
-import { PAGE_RELAY } from './api.ts';
-import type { AdoptionRequest, AdoptionResults } from './schemas/adoption.ts';
-import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
-import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
-import type { BatchAnswer, BatchPlan } from './schemas/batch.ts';
-import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
-import type { CertificateAnswer, CertificateList } from './schemas/certificates.ts';
 import type {
+  AccessLine,
+  AddMachineRequest,
+  AdoptionRequest,
+  AdoptionResults,
+  AnyPlanAnswer,
   ArtifactRequest,
+  ArtifactUploaded,
+  AuthorizationAnswer,
   AuthorizationRequest,
+  Authorizations,
+  BackupAnswer,
+  BackupRequest,
+  Backups,
+  BatchAnswer,
+  BatchPlan,
   BatchPlanRequest,
   BatchRequest,
+  BuildAnswer,
+  CertificateAnswer,
+  CertificateList,
+  ChangeVariablesRequest,
   CommandRequest,
-  JobRunRequest,
-} from './schemas/command.ts';
-import type {
   Doctor,
+  EndSessionsRequest,
+  ExecEvent,
+  ExecInput,
+  ExecRequest,
+  ExportedBuild,
   FleetAnswer,
+  FleetEnding,
+  FleetEndRequest,
+  GraphAnswer,
+  History,
+  Incidents,
   Inspect,
+  JobRun,
+  JobRunRequest,
+  Jobs,
   KeyAnswer,
   Keys,
+  LifeAnswer,
+  LifeList,
+  LifeRequests,
+  LinkRequest,
   LogEnd,
   LogLine,
   LogLines,
-  Version,
-} from './schemas/daemon.ts';
-import type { ExecEvent, ExecInput, ExecRequest } from './schemas/exec.ts';
-import type { GraphAnswer } from './schemas/graph.ts';
-import type { History } from './schemas/history.ts';
-import type { Incidents } from './schemas/incidents.ts';
-import type { JobRun, Jobs } from './schemas/job.ts';
-import type {
-  AddMachineRequest,
   MachineInvitation,
   MachineList,
   MachineRemoval,
+  MaintenanceRequest,
+  Offsite,
+  OffsiteBackupRequest,
+  OffsiteInitRequest,
+  OperationReceiptAnswer,
+  PackageEvent,
+  PackageRequest,
+  PageAddress,
+  PageLink,
+  PlanAnswer,
+  PushAnswer,
+  Pushes,
+  RegionAnswer,
+  RegionRequest,
+  RegionResults,
+  Releases,
+  Removal,
   RemoveMachineRequest,
-} from './schemas/machine.ts';
-import type { MaintenanceRequest } from './schemas/maintenance.ts';
-import type { Offsite, OffsiteBackupRequest, OffsiteInitRequest } from './schemas/offsite.ts';
-import type { PackageEvent, PackageRequest } from './schemas/package.ts';
-import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
-import type { PushAnswer, Pushes } from './schemas/push.ts';
-import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
-import type { LifeAnswer, LifeList, LifeRequests } from './schemas/release.ts';
-import type { Releases } from './schemas/releases.ts';
-import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
-import type { RolloutAnswer, RolloutReceipt, RolloutRequest, SteerVerb } from './schemas/rollout.ts';
-import type { AccessLine, RouteMaintenance, RouteMaintenanceRequest } from './schemas/route-settings.ts';
-import type { Verify } from './schemas/sealed.ts';
-import type {
   RemoveSecretRequest,
+  RolloutAnswer,
+  RolloutReceipt,
+  RolloutRequest,
   RotateSecretKeyRequest,
+  RouteMaintenance,
+  RouteMaintenanceRequest,
   SecretChanges,
   SecretKeyRotated,
   SecretList,
+  Sessions,
   SetSecretsRequest,
-} from './schemas/secrets.ts';
-import type { EndSessionsRequest, LinkRequest, PageAddress, PageLink, Sessions } from './schemas/session.ts';
-import type { Status } from './schemas/status.ts';
-import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
-import type { ChangeVariablesRequest, VariableChanges, VariableList } from './schemas/variables.ts';
+  Status,
+  SteerVerb,
+  TransactionAnswer,
+  VariableChanges,
+  VariableList,
+  Verify,
+  Version,
+} from '@idunn/schemas';
+import type { Answer } from '@idunn/schemas/answer';
+import { PAGE_RELAY } from './api.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 import { askJson, askText, open, readAnswer } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';

@@ -1,4 +1,4 @@
-import type { HistoryEntryAnswer } from './schemas/history.ts';
+import type { HistoryEntryAnswer } from '@idunn/schemas';
 import { runEnd, short } from './words.ts';
 
 /** One thing that happened, out of all the entries about it. */

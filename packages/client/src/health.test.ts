@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { TargetStatus } from '@idunn/schemas';
 import { targetHealthOf } from './health.ts';
-import type { TargetStatus } from './schemas/status.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const incarnation = `ghostlight@sha256:${'a'.repeat(64)}`;

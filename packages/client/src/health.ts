@@ -1,5 +1,5 @@
-import type { DeepReadonly } from './answer.ts';
-import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/status.ts';
+import type { IncarnationStatus, TargetHealth, TargetStatus } from '@idunn/schemas';
+import type { DeepReadonly } from '@idunn/schemas/answer';
 import { isInStages, isOutOfSight } from './words.ts';
 
 /** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */

@@ -1,4 +1,5 @@
-export { type Answer, answered, type DeepReadonly, declined } from './answer.ts';
+export type * from '@idunn/schemas';
+export { type Answer, answered, type DeepReadonly, declined } from '@idunn/schemas/answer';
 export {
   API_HEADER,
   API_VERSION,
@@ -32,7 +33,6 @@ export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';
 export { readToml } from './fleet/toml.ts';
 export { targetHealthOf } from './health.ts';
-export type * from './schemas/index.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';
 export { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 export { daemonUnreachable } from './transport/request.ts';

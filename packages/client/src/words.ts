@@ -1,6 +1,5 @@
-import type { DeepReadonly } from './answer.ts';
-import type { StagedStatus } from './schemas/rollout.ts';
-import type { TargetStatus } from './schemas/status.ts';
+import type { StagedStatus, TargetStatus } from '@idunn/schemas';
+import type { DeepReadonly } from '@idunn/schemas/answer';
 
 /** A duration for people: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {

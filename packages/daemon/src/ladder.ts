@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { LadderAnswer } from '@idunn/client';
-import { ladderAnswer, problem } from '@idunn/client/schemas';
 import { type Clock, isCode, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import type { DirectoryOwner, Fleet } from '@idunn/release';
+import { ladderAnswer, problem } from '@idunn/schemas';
 
 /** How long the command may look at the rungs. */
 const LOOK_LIMIT_MS = 20_000;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { LiveMessage, Status, TargetHealth, TargetStatus } from '@idunn/client';
-import { liveMessage } from '@idunn/client/schemas';
+import { liveMessage } from '@idunn/schemas';
 import type { Browser } from 'playwright-core';
 import { axe, openTab } from './browser.ts';
 import { preview } from './preview.ts';

@@ -13,6 +13,7 @@ export const ROOMS: Readonly<
   Record<string, { readonly may: readonly string[]; readonly inFolder?: Readonly<Record<string, string>> }>
 > = {
   kernel: { may: [] },
+  schemas: { may: ['kernel'] },
   release: { may: ['kernel'] },
   readiness: { may: ['kernel'] },
   authority: { may: ['kernel', 'release', 'readiness'] },
@@ -27,9 +28,10 @@ export const ROOMS: Readonly<
     inFolder: { client: 'ladder-idunn' },
   },
   host: { may: ['kernel', 'release', 'readiness', 'authority', 'attendant', 'drivers'] },
-  machine: { may: ['kernel', 'release', 'readiness', 'authority', 'host'], inFolder: { client: 'ports' } },
+  machine: { may: ['kernel', 'release', 'readiness', 'authority', 'host', 'schemas'] },
   agent: { may: ['kernel', 'release', 'readiness', 'authority', 'machine', 'host', 'drivers'] },
-  client: { may: ['kernel'] },
+  init: { may: ['kernel', 'schemas'] },
+  client: { may: ['kernel', 'schemas'], inFolder: { init: 'released' } },
   daemon: {
     may: [
       'kernel',
@@ -45,14 +47,16 @@ export const ROOMS: Readonly<
       'host',
       'machine',
       'client',
+      'init',
+      'schemas',
     ],
   },
   cli: {
-    may: ['kernel', 'authority', 'client', 'ladder'],
+    may: ['kernel', 'authority', 'client', 'init', 'ladder', 'schemas'],
     // A publisher's key signs where it lies, and never reaches the daemon.
     inFolder: { drivers: 'ladder-idunn', release: 'packages' },
   },
-  web: { may: ['client'] },
+  web: { may: ['client', 'schemas'] },
   simulator: { may: ['kernel', 'release', 'readiness', 'authority', 'region', 'machine'] },
 };
 

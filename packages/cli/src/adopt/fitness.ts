@@ -1,5 +1,5 @@
 import { type Answer, answered } from '@idunn/client';
-import { type Doubt } from '@idunn/client/init';
+import { type Doubt } from '@idunn/init';
 import { type Listen, type Properties, type Service, systemctlOf, type UnitName } from './service.ts';
 import { type Declined, decline, unsupported } from './why.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
-import { type Facts } from '@idunn/client/init';
+import { type Facts } from '@idunn/init';
 import type { CommonOptions } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';

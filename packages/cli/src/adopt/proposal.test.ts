@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Facts } from '@idunn/client/init';
+import { type Facts } from '@idunn/init';
 import { findData } from './edge/find-data.ts';
 import { addressOf, whyUnfit } from './fitness.ts';
 import { proposeFor } from './proposal.ts';

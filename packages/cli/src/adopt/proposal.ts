@@ -9,7 +9,7 @@ import {
   readVariables,
   unreached,
   type Variable,
-} from '@idunn/client/init';
+} from '@idunn/init';
 import { doubtsOfUnit } from './fitness.ts';
 import { type Data, isWithin, type Service } from './service.ts';
 import { leftBehind } from './stores.ts';

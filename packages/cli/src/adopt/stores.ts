@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { type AdoptedStore, type Answer, answered } from '@idunn/client';
-import { type Store } from '@idunn/client/init';
+import { type Store } from '@idunn/init';
 import { type Data, isWithin } from './service.ts';
 import { decline } from './why.ts';
 

@@ -1,6 +1,6 @@
 import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
-import { isInterpreter, purposeOf } from '@idunn/client/init';
+import { isInterpreter, purposeOf } from '@idunn/init';
 import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
 
 /** What Idunn chooses from now on. */

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Answer } from '@idunn/client';
-import { type Doubt, isInterpreter } from '@idunn/client/init';
+import { type Doubt, isInterpreter } from '@idunn/init';
 import { writeProposal } from '../commands/init.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchAnswer, BatchTarget } from '@idunn/client';
-import { batchAnswer, outcomeLine } from '@idunn/client/schemas';
+import { batchAnswer, outcomeLine } from '@idunn/schemas';
 import { batchReporter } from '../render/batch-reporter.ts';
 import { widthOf } from '../render/table.ts';
 import { run } from '../run.ts';

@@ -15,7 +15,7 @@ import {
   type Store,
   type Wishes,
   withoutMigrations,
-} from '@idunn/client/init';
+} from '@idunn/init';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';

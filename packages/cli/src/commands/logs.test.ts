@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logLines } from '@idunn/client/schemas';
+import { logLines } from '@idunn/schemas';
 import { run } from '../run.ts';
 import { type CannedHandler, stage } from '../testing/stage.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeLine } from '@idunn/client/schemas';
+import { outcomeLine } from '@idunn/schemas';
 import { run } from '../run.ts';
 import { RECEIPT, refuseWith, stage } from '../testing/stage.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StagedStatus } from '@idunn/client';
-import { rolloutLine } from '@idunn/client/schemas';
+import { rolloutLine } from '@idunn/schemas';
 import { type ReportKind, reporterFor } from '../render/reporter.ts';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { engineEvent, outcomeName } from '@idunn/client/schemas';
+import { engineEvent, outcomeName } from '@idunn/schemas';
 import { run } from '../run.ts';
 import { git, repository, writeAll } from '../testing/repository.ts';
 import { RECEIPT, stage, stream } from '../testing/stage.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { test } from 'node:test';
-import { status } from '@idunn/client/schemas';
+import { status } from '@idunn/schemas';
 import { run } from '../run.ts';
 import { type CannedHandler, stage } from '../testing/stage.ts';
 

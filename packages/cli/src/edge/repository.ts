@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type Facts, readMachine, readSources } from '@idunn/client/init';
+import { type Facts, readMachine, readSources } from '@idunn/init';
 import { controlGroups } from '../doctor/programs.ts';
 
 const run = promisify(execFile);

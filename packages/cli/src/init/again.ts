@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { diff } from 'node:util';
-import { type BindingResources, quoted } from '@idunn/client/init';
+import { type BindingResources, quoted } from '@idunn/init';
 
 /** How a file that exists differs from what `init` proposes. Each line begins with `+`, `-`, a space, or is `…`. */
 export interface Difference {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Doubt } from '@idunn/client/init';
+import { type Doubt } from '@idunn/init';
 
 const TABLE = [
   '[acme]',

@@ -1,4 +1,4 @@
-import { type AnyProposal, closedDirectory, type Doubt, type Facts, type Guess } from '@idunn/client/init';
+import { type AnyProposal, closedDirectory, type Doubt, type Facts, type Guess } from '@idunn/init';
 
 interface Findings {
   readonly guesses: readonly Guess[];

@@ -9,7 +9,7 @@ import {
   fleetDirectories,
   locateFleet,
 } from '@idunn/client';
-import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/client/init';
+import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/init';
 import type { Environment } from '../edge/environment.ts';
 import { exists } from '../edge/write-once.ts';
 

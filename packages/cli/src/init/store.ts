@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { Store } from '@idunn/client/init';
+import type { Store } from '@idunn/init';
 
 /** `sqlite:FILE` or `files:DIRECTORY`, with `ID=` before it for another id than `data`; `null` for anything else. */
 export function storeOf(text: string): Store | null {

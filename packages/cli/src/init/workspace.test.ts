@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { findWorkspace } from '@idunn/client/init';
+import { findWorkspace } from '@idunn/init';
 import type { InitReport } from '../render/init.ts';
 import { idunn, programs, repository, scratch } from '../testing/repository.ts';
 

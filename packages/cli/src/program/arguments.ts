@@ -1,5 +1,5 @@
 import { domainToASCII } from 'node:url';
-import type { Store } from '@idunn/client/init';
+import type { Store } from '@idunn/init';
 import { InvalidArgumentError } from 'commander';
 import { storeOf } from '../init/store.ts';
 import { isMoment } from './when.ts';

@@ -1,4 +1,4 @@
-import { type AnyProposal, type Doubt, type Guess } from '@idunn/client/init';
+import { type AnyProposal, type Doubt, type Guess } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import type { Difference } from '../init/again.ts';
 import { renderFault } from './refusal.ts';

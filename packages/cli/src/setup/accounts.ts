@@ -1,5 +1,5 @@
 import type { BoundNeeds } from '@idunn/client';
-import { uniqueUser, useradd } from '@idunn/client/init';
+import { uniqueUser, useradd } from '@idunn/init';
 import { OWN_ACCOUNTS, type SetupAccount, type SetupChange, type SetupRecord } from './model.ts';
 
 export interface WantedAccount extends SetupAccount {

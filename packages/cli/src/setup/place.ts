@@ -14,7 +14,7 @@ import {
   locateFleet,
   POINTER_FILE,
 } from '@idunn/client';
-import { comment, listOf, paragraphs, quoted } from '@idunn/client/init';
+import { comment, listOf, paragraphs, quoted } from '@idunn/init';
 import type { Environment } from '../edge/environment.ts';
 import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists } from '../edge/write-once.ts';

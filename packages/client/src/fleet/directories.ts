@@ -1,5 +1,5 @@
 import { isAbsolute, join, resolve } from 'node:path';
-import { type Answer, answered, declined } from '../answer.ts';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { OPERATOR_SOCKET } from '../api.ts';
 import { FLEET_FILE } from './locate.ts';
 import { readToml } from './toml.ts';

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { Answer } from '../answer.ts';
+import type { Answer } from '@idunn/schemas/answer';
 import { fleetDirectories } from './directories.ts';
 import { type Located, locateFleet } from './locate.ts';
 

@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
 import { readTextFile } from '@idunn/kernel/text';
-import { type Answer, answered, declined } from '../answer.ts';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { readToml } from './toml.ts';
 import { checkTrusted, relocationRemedy } from './trust.ts';
 

@@ -1,7 +1,7 @@
 import { lstat, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { PathTrust, quotedPath } from '@idunn/kernel/ownership';
-import { type Answer, answered, declined } from '../answer.ts';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 
 /** Declined where another user could have written one of these, or put something else in its place. */
 export async function checkTrusted(paths: readonly string[]): Promise<Answer<'trusted'>> {

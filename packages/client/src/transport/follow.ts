@@ -1,6 +1,4 @@
-import type { RefusalAnswer } from '../schemas/common.ts';
-import type { EventAnswer } from '../schemas/event.ts';
-import type { TransactionAnswer } from '../schemas/transaction.ts';
+import type { EventAnswer, RefusalAnswer, TransactionAnswer } from '@idunn/schemas';
 import { EventStreamParser } from './event-stream.ts';
 import { pause } from './pause.ts';
 import { open, readAnswer } from './request.ts';

@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
-import { type Answer, answered, declined } from '../answer.ts';
+import type { RefusalAnswer } from '@idunn/schemas';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { API_HEADER, API_VERSION } from '../api.ts';
-import type { RefusalAnswer } from '../schemas/common.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 

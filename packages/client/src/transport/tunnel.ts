@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import type { Answer } from '../answer.ts';
-import type { RefusalAnswer } from '../schemas/common.ts';
+import type { RefusalAnswer } from '@idunn/schemas';
+import type { Answer } from '@idunn/schemas/answer';
 
 /** A way to a daemon whose socket is on another machine. */
 export interface DaemonTunnel {

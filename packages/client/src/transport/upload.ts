@@ -1,4 +1,4 @@
-import { type Answer, declined } from '../answer.ts';
+import { type Answer, declined } from '@idunn/schemas/answer';
 import { askJson } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 

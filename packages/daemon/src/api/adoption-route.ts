@@ -1,5 +1,5 @@
-import { adoptionRequest } from '@idunn/client/schemas';
 import type { Outcome } from '@idunn/kernel';
+import { adoptionRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import { whileConnected } from './backup-routes.ts';

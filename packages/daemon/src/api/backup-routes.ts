@@ -1,5 +1,5 @@
-import { backupRequest, checkBackupRequest } from '@idunn/client/schemas';
 import type { Outcome } from '@idunn/kernel';
+import { backupRequest, checkBackupRequest } from '@idunn/schemas';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';

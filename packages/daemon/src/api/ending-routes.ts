@@ -1,6 +1,6 @@
 import type { Command, Withdrawal } from '@idunn/authority';
-import { fleetEndRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { fleetEndRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
 import { notAttached } from '../machines/refusals.ts';

@@ -1,6 +1,6 @@
 import type { DeepReadonly, JobRun, Jobs } from '@idunn/client';
-import { jobRunRequest } from '@idunn/client/schemas';
 import { ok, refused } from '@idunn/kernel';
+import { jobRunRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { notAttached } from '../machines/refusals.ts';
 import { readBody, send } from './answer.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { TargetView } from '@idunn/authority';
 import { EventStreamParser, type TargetMachine } from '@idunn/client';
-import { liveMessage } from '@idunn/client/schemas';
+import { liveMessage } from '@idunn/schemas';
 import { pino } from 'pino';
 import { admittedView, FakeEngine, fakeParts } from '../testing/fake-parts.ts';
 import { EventLog } from './event-log.ts';

@@ -1,8 +1,8 @@
 import type { Requester } from '@idunn/authority';
 import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine } from '@idunn/client';
-import { addMachineRequest, removeMachineRequest } from '@idunn/client/schemas';
 import type { Refusal } from '@idunn/kernel';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { addMachineRequest, removeMachineRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import type { MachineCommand } from '../machines/refusals.ts';
 import { readBody, send } from './answer.ts';

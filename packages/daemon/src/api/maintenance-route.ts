@@ -1,6 +1,6 @@
 import { askedEntry, WHOLE_FLEET } from '@idunn/authority';
-import { maintenanceRequest } from '@idunn/client/schemas';
 import { type Clock, type JsonObject, ok, type RecordStore, StoreFault } from '@idunn/kernel';
+import { maintenanceRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';

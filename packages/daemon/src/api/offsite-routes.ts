@@ -1,4 +1,4 @@
-import { offsiteBackupRequest, offsiteInitRequest } from '@idunn/client/schemas';
+import { offsiteBackupRequest, offsiteInitRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import { readBody, send } from './answer.ts';

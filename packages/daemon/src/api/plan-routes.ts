@@ -1,6 +1,6 @@
-import { planRequest, rollbackPlanRequest } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
+import { planRequest, rollbackPlanRequest } from '@idunn/schemas';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';

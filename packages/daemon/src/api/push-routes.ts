@@ -1,6 +1,6 @@
 import type { DeepReadonly, PushAnswer, Pushes } from '@idunn/client';
-import { pushQuery } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
+import { pushQuery } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import { uploadRoute } from './upload.ts';

@@ -1,4 +1,4 @@
-import { RELEASE_WAIT_LIMIT_MS } from '@idunn/client/schemas';
+import { RELEASE_WAIT_LIMIT_MS } from '@idunn/schemas';
 import { z } from 'zod';
 
 const HISTORY_LIMIT = 1_000;

@@ -1,5 +1,5 @@
-import { regionRequest } from '@idunn/client/schemas';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import { regionRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import { whileConnected } from './backup-routes.ts';

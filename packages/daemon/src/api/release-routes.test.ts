@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReleaseView } from '@idunn/authority';
-import { lifeList } from '@idunn/client/schemas';
 import { digestBytes, ok, refusal, refused } from '@idunn/kernel';
+import { lifeList } from '@idunn/schemas';
 import { pino } from 'pino';
 import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
 import { releaseRoutes } from './release-routes.ts';

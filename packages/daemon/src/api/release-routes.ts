@@ -1,7 +1,7 @@
 import type { ReleaseCommand, ReleaseView } from '@idunn/authority';
 import type { BuildLife, DeepReadonly, LifeAnswer, LifeList } from '@idunn/client';
-import { admitRequest, retireRequest, revokeRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { admitRequest, retireRequest, revokeRequest } from '@idunn/schemas';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
 import { readBody, readQuery, send } from './answer.ts';

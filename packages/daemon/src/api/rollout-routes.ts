@@ -1,6 +1,6 @@
 import type { DeepReadonly, RolloutAnswer, RolloutReceipt, RolloutRequest } from '@idunn/client';
-import { advanceRequest, steerRequest, steerVerb } from '@idunn/client/schemas';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { advanceRequest, steerRequest, steerVerb } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { KnowsTarget } from './logs-route.ts';

@@ -1,5 +1,5 @@
-import { removeSecretRequest, rotateSecretKeyRequest, setSecretsRequest } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
+import { removeSecretRequest, rotateSecretKeyRequest, setSecretsRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';

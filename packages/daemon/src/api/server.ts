@@ -1,13 +1,7 @@
 import { hasNoProcess, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, Doctor, Incidents, Keys, Problem } from '@idunn/client';
-import {
-  authorizationRequest,
-  commandRequest,
-  keyRequest,
-  rotateKeyRequest,
-  takeBuildRequest,
-} from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { authorizationRequest, commandRequest, keyRequest, rotateKeyRequest, takeBuildRequest } from '@idunn/schemas';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';

@@ -1,4 +1,4 @@
-import { stopRequest } from '@idunn/client/schemas';
+import { stopRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { LiveWatch } from './live-watch.ts';

@@ -1,7 +1,7 @@
 import type { BatchRecord, Command } from '@idunn/authority';
 import type { BatchPlan, DeepReadonly } from '@idunn/client';
-import { batchCancelRequest, batchPlanRequest, batchRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
+import { batchCancelRequest, batchPlanRequest, batchRequest } from '@idunn/schemas';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from '../api/answer.ts';
 import { checkCommand } from '../api/ending-routes.ts';

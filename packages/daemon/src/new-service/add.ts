@@ -3,7 +3,7 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { askedEntry, type Requester } from '@idunn/authority';
-import { useradd } from '@idunn/client/init';
+import { useradd } from '@idunn/init';
 import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';

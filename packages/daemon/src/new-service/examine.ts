@@ -11,7 +11,7 @@ import {
   stateRootOf,
   uniqueUser,
   withoutMigrations,
-} from '@idunn/client/init';
+} from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
 

@@ -1,4 +1,4 @@
-import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/client/init';
+import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/init';
 import type { Recipe } from '@idunn/release';
 
 /**

@@ -1,5 +1,5 @@
-import { addServiceRequest, serviceWishes } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { addServiceRequest, serviceWishes } from '@idunn/schemas';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { DeepReadonly, Login, SessionAnswer } from '@idunn/client';
-import { loginRequest } from '@idunn/client/schemas';
 import { type Clock, type Code, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { loginRequest } from '@idunn/schemas';
 import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { readBody, send } from '../api/answer.ts';
 import { visitors } from '../api/requester.ts';

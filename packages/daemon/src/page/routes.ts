@@ -1,7 +1,7 @@
 import { KEY_HEADER, PAGE_RELAY } from '@idunn/client';
-import { endSessionsRequest, linkRequest } from '@idunn/client/schemas';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
+import { endSessionsRequest, linkRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { invalid, readBody, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';

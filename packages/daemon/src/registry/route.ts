@@ -1,6 +1,6 @@
 import { API_HEADER, API_VERSION, type DeepReadonly, type PackageEvent } from '@idunn/client';
-import { packageRequest } from '@idunn/client/schemas';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { packageRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { problemOf, readBody, send } from '../api/answer.ts';
 import type { KnowsTarget } from '../api/logs-route.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AccessLine, API_HEADER, API_VERSION } from '@idunn/client';
-import { routeMaintenanceRequest } from '@idunn/client/schemas';
 import type { AccessRecord } from '@idunn/drivers';
+import { routeMaintenanceRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, readQuery, send } from '../api/answer.ts';
 import { whileConnected } from '../api/backup-routes.ts';

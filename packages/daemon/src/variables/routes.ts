@@ -1,4 +1,4 @@
-import { changeVariablesRequest } from '@idunn/client/schemas';
+import { changeVariablesRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from '../api/answer.ts';
 import type { KnowsTarget } from '../api/logs-route.ts';

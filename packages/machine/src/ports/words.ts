@@ -1,5 +1,4 @@
 import { digestSchema as digest, handleSchema, refusalSchema } from '@idunn/authority';
-import { plan as shownPlan } from '@idunn/client/plan';
 import { activationSchema } from '@idunn/readiness';
 import type {
   HealthContract,
@@ -9,6 +8,7 @@ import type {
   RouteContract,
   StateContract,
 } from '@idunn/release';
+import { plan as shownPlan } from '@idunn/schemas/plan';
 import { z } from 'zod';
 
 // The shapes of arguments and answers that several calls share.

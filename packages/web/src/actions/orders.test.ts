@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import type { BatchPlan, PlanAnswer } from '@idunn/client';
-import { batchCancelRequest, batchRequest, commandRequest, stopRequest } from '@idunn/client/schemas';
+import { batchCancelRequest, batchRequest, commandRequest, stopRequest } from '@idunn/schemas';
 import { actionsIn } from './action.ts';
 import { stateChanges } from './consequences.ts';
 import {

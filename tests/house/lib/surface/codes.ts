@@ -1,6 +1,6 @@
 import { INCIDENT_CODES } from '@idunn/authority';
-import { outcomeName } from '@idunn/client/schemas';
 import { catalogue } from '@idunn/kernel';
+import { outcomeName } from '@idunn/schemas';
 import { imported } from './files.ts';
 import type { Entries } from './tree.ts';
 

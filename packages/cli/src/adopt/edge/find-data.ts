@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { type Facts, readVariables } from '@idunn/client/init';
+import { type Facts, readVariables } from '@idunn/init';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { type Data, isWithin, pathsIn, type Service } from '../service.ts';
 import type { Named } from '../stores.ts';

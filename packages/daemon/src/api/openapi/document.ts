@@ -1,5 +1,5 @@
 import { API_VERSION } from '@idunn/client';
-import * as shapes from '@idunn/client/schemas';
+import * as shapes from '@idunn/schemas';
 import { z } from 'zod';
 import { type ApiOperation, LOGIN, OPERATIONS } from './operations.ts';
 

@@ -1,4 +1,4 @@
-import * as s from '@idunn/client/schemas';
+import * as s from '@idunn/schemas';
 import { z } from 'zod';
 import {
   accessLogQuery,

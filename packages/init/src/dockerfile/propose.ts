@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { DockerfileFault, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
-import { type Answer, answered, declined } from '../../answer.ts';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';

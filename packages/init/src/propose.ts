@@ -1,4 +1,4 @@
-import { type Answer, answered } from '../answer.ts';
+import { type Answer, answered } from '@idunn/schemas/answer';
 import { chooseBuilder } from './dockerfile/propose.ts';
 import type { Facts } from './facts.ts';
 import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';

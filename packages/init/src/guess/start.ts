@@ -1,4 +1,4 @@
-import { type Answer, answered, declined } from '../../answer.ts';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import type { Facts } from '../facts.ts';
 import { frameworksOf } from '../frameworks/index.ts';
 import { STACKS, stacksOf } from '../stacks/index.ts';

@@ -1,6 +1,6 @@
 import type { Json } from '@idunn/kernel';
 import type { JSONType } from 'zod';
-import type { RefusalAnswer } from './schemas/common.ts';
+import type { RefusalAnswer } from './common.ts';
 
 /** What a daemon answered: a value, or a refusal with reason and remedy. A dead daemon is a refusal too. */
 export type Answer<T> =

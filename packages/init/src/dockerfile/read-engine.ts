@@ -1,7 +1,8 @@
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { engineSocket } from '@idunn/kernel/dockerfile';
-import { readToml } from '../../fleet/toml.ts';
+import { readTextFile } from '@idunn/kernel/text';
+import { parse, TomlError } from 'smol-toml';
 import type { Facts } from '../facts.ts';
 import { IMAGE_FILES } from './files.ts';
 
@@ -14,7 +15,7 @@ export async function readEngine(
   variable: (name: string) => string | undefined,
 ): Promise<Pick<Facts, 'engine'>> {
   if (!tracked.some((path) => IMAGE_FILES.test(path))) return {};
-  const settings = fleet === null ? {} : (await readToml(join(fleet, 'fleet.toml'))).value;
+  const settings = fleet === null ? {} : await readSettings(join(fleet, 'fleet.toml'));
   const { socket: named } = (settings['containers'] ?? {}) as { readonly socket?: unknown };
   const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
   const answers = await new Promise<boolean>((resolve) => {
@@ -24,4 +25,15 @@ export async function readEngine(
       .end();
   });
   return { engine: { socket, answers } };
+}
+
+/** Empty if the file is missing or invalid. The daemon reports that. */
+async function readSettings(file: string): Promise<Readonly<Record<string, unknown>>> {
+  const read = await readTextFile(file);
+  try {
+    return read === null || 'fault' in read ? {} : parse(read.text);
+  } catch (error) {
+    if (error instanceof TomlError) return {};
+    throw error;
+  }
 }

@@ -17,7 +17,7 @@ function names(schema: unknown): string[] {
 }
 
 test('docs/json.md names every shape and every field of it', async () => {
-  const page = await readFile(new URL('../../../../docs/json.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../../../docs/json.md', import.meta.url), 'utf8');
   const missing = Object.entries(schemas).flatMap(([shape, schema]) =>
     schema instanceof z.ZodObject || schema instanceof z.ZodDiscriminatedUnion
       ? names(z.toJSONSchema(schema))

@@ -1,0 +1,2 @@
+// Keeps the released path `@idunn/client/init` working.
+export * from '@idunn/init';

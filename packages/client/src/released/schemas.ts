@@ -1,0 +1,2 @@
+// Keeps the released path `@idunn/client/schemas` working.
+export * from '@idunn/schemas';
