@@ -224,10 +224,6 @@ test('what cannot be shared is refused before any traffic moves', async () => {
     return { ...given, route };
   };
   assert.equal((await course(staged(), {}, { ports })).end, 'route-cannot-share');
-  const scale = { kind: 'scale', replicas: 2, target, operationId: 'n-1', actor: 'ada', tenant: 'local' } as const;
-  const simulation = new Simulation(staged());
-  simulation.time.after(150, () => void simulation.engine?.submit(scale));
-  assert.equal((await simulation.run()).results[1]?.refusal?.code, 'rollout-unsupported');
 });
 
 test('16 rollouts are kept, and they go with their target', async () => {

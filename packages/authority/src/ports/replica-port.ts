@@ -19,9 +19,14 @@ export type ReplicaOrder =
   /** Cancels the order that was given. */
   | { readonly kind: 'cancel' };
 
+/** `returns`: its restart is under way. `waits`: it is dead, and continuity cannot start it now. */
+export type ReplicaState = 'runs' | 'returns' | 'waits';
+
 /** How a target's command reaches its further replicas. The engine provides it, and no driver. */
 export interface ReplicaPort {
   read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]>;
+  /** The best state among the further replicas; `waits` if there is none. */
+  furtherState(target: string): ReplicaState;
   /** Safe to repeat. */
   order(transaction: string, replica: number, order: ReplicaOrder): Promise<Outcome<'ordered'>>;
 }

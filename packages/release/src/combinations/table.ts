@@ -122,7 +122,5 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'proxy-protocol': ROUTER,
     region: 'Use the built-in router or HAProxy.',
   },
-  replicas: {
-    rollout: 'Run one replica, or take the stages out of the policy.',
-  },
+  replicas: {},
 };

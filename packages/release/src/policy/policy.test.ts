@@ -68,7 +68,7 @@ test('what a share means, or why there can be none', () => {
     [{ ...stateless, rollout: { strategy: 'stop-then-start', reason: 'a port' } }, null, 'rollout-cannot-overlap'],
     [{ ...stateless, route: null }, null, 'rollout-needs-route'],
     [{ ...stateless, route: { ...route, proxy: { driver: 'nginx' } } }, null, 'route-cannot-share'],
-    [{ ...stateless, replicas: 2 }, null, 'rollout-unsupported'],
+    [{ ...stateless, replicas: 2 }, null, 'clients'],
     [exampleStaticPlan(), null, 'rollout-unsupported'],
   ] as const;
   const found = cases.map(([plan, incumbent]) => shareOf(plan, incumbent));
@@ -89,6 +89,12 @@ test('I9: stages need a third port, on which the incumbent can be restarted', ()
   assert.deepEqual(
     found.map((share) => (share.ok ? share.value : share.refusal.reason.split('; ')[1])),
     ['clients', remedy, remedy],
+  );
+  const [four, five] = [withPorts(4), withPorts(5)];
+  const replicated = [shareOf(five, five, 2), shareOf(five, four, 2), shareOf({ ...four, replicas: 2 }, null)];
+  assert.deepEqual(
+    replicated.map((share) => share.ok || /fewer than \d ports for \d replicas/.exec(share.refusal.reason)?.[0]),
+    [true, 'fewer than 5 ports for 2 replicas', 'fewer than 5 ports for 2 replicas'],
   );
 });
 

@@ -12,18 +12,22 @@ import type { PolicyDocument } from './policy.ts';
 /** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
 
-const REASONS: Partial<Record<TargetPlace, string>> = {
-  region: 'it is a service of a region',
-  replicas: 'it has several replicas',
-};
-const THIRD_PORT = 'with a range of two ports, its incumbent could not be restarted beside the candidate';
+const REASONS: Partial<Record<TargetPlace, string>> = { region: 'it is a service of a region' };
 
-/** What a rollout can give this candidate beside that incumbent; `null`: beside whatever fits it. */
-export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
-  return shareOn([], plan, incumbent);
+/**
+ * Which traffic a rollout can give this candidate while the incumbent runs as `replicas` processes. If `incumbent` is
+ * `null`, only the candidate's own plan is checked.
+ */
+export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1): Outcome<ShareKind> {
+  return shareOn([], plan, incumbent, replicas);
 }
 
-function shareOn(machine: readonly TargetPlace[], plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
+function shareOn(
+  machine: readonly TargetPlace[],
+  plan: AnyPlan,
+  incumbent: AnyPlan | null,
+  replicas = 1,
+): Outcome<ShareKind> {
   const not = (code: Code, why: string, cell?: RefusedCell) =>
     refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, cell && { remedy: cell.wayOut }));
   if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
@@ -42,8 +46,11 @@ function shareOn(machine: readonly TargetPlace[], plan: AnyPlan, incumbent: AnyP
       'it keeps state under a lease, and its candidate answers nothing before the grant',
     );
   }
-  if (lacksPort(plan) || (incumbent !== null && lacksPort(incumbent))) {
-    return not('rollout-unsupported', `${THIRD_PORT}; widen its [endpoint], and deploy once without stages`);
+  const most = Math.max(replicas, plan.replicas ?? 1);
+  if (lacksPort(plan, most) || (incumbent !== null && lacksPort(incumbent, replicas))) {
+    const range = most === 1 ? 'a range of two ports' : `fewer than ${2 * most + 1} ports for ${most} replicas`;
+    const why = `with ${range}, its incumbent could not be restarted beside the candidate`;
+    return not('rollout-unsupported', `${why}; widen its [endpoint], and deploy once without stages`);
   }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (state !== null) return ok('reads');
@@ -60,11 +67,11 @@ export function checkStages(plan: AnyPlan, bound: BindingDocument, named: Policy
   return [{ ...fault, remedy }];
 }
 
-/** A dead incumbent keeps its port until its restart is admitted, and a candidate keeps another for days (I9). */
-function lacksPort(plan: AnyPlan): boolean {
+/** Each replica needs a second port for its restart (I9), and the candidate may keep a further one for days. */
+function lacksPort(plan: AnyPlan, replicas: number): boolean {
   if (isStaticPlan(plan) || plan.rollout.strategy === 'stop-then-start') return false;
   const { endpoint } = plan.launch;
-  return endpoint !== null && endpoint.toPort - endpoint.fromPort < 2;
+  return endpoint !== null && endpoint.toPort - endpoint.fromPort < 2 * replicas;
 }
 
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>

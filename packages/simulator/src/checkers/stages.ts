@@ -121,7 +121,12 @@ function whyNoEvidence(course: Course, stage: number, window: readonly Ordered[]
   const [own = [], other = []] = ['candidate', 'incumbent'].map((name) => counted.filter(({ side }) => side === name));
   if (Math.min(own.length, other.length) < rules.minRequests) return 'it had too few requests';
   const takers = (side: readonly SharedRequest[]) => new Set(side.flatMap(({ activation }) => activation ?? []));
-  if (takers(own).size > 1 || takers(other).size > 1) return 'its window was of several processes';
+  const incumbents = [...takers(other)];
+  // Replicas are one incumbent only if they were members of the route at the same time.
+  const isOneIncumbent =
+    incumbents.length <= 1 ||
+    world.ledger.of('routed').some(({ activations }) => incumbents.every((id) => activations.includes(id)));
+  if (takers(own).size > 1 || !isOneIncumbent) return 'its window was of several processes';
   const isLast = stage === rules.stages.length && rise.activation !== undefined;
   const [judged] = takers(own);
   if (isLast && judged !== rise.activation && !diedInHandover(course, judged)) return 'another process was judged';

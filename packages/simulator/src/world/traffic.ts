@@ -162,10 +162,8 @@ export class SharedTraffic {
     const share = this.#shares.get(route);
     const order = share?.hasLapsed === false && share.order.percent > 0 ? share.order : null;
     const living = (id: string | undefined) => [world.processes.get(id ?? '')].find((one) => one?.alive === true);
-    const takers = {
-      candidate: living(order?.candidate.activation),
-      incumbent: living(world.route(route)?.members[0]?.activation),
-    };
+    const replicas = (world.route(route)?.members ?? []).flatMap(({ activation }) => living(activation) ?? []);
+    const takers = { candidate: living(order?.candidate.activation), incumbent: replicas[client % replicas.length] };
     const isChosen = order !== null && (client * 6_181) % 10_000 < order.percent * 100;
     const [first, second] = isChosen ? (['candidate', 'incumbent'] as const) : (['incumbent', 'candidate'] as const);
     for (const side of takers[first] === undefined && takers[second] !== undefined ? [first, second] : [first]) {

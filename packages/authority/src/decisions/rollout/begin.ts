@@ -40,13 +40,9 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
 /** Planning has asked the same, but the policy may have gained its stages since. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
   const { tx, e, plan } = at;
-  const kind = shareOf(plan, planOf(e, incumbent.plan));
+  const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);
   if (!kind.ok) return kind;
   if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));
-  if (scaleOf(e.target).highest > 1) {
-    const remedy = `Run idunn scale ${tx.target} 1, or take the stages out of its policy.`;
-    return refused(refusal('rollout-unsupported', `${tx.target} has several replicas.`, { remedy }));
-  }
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
 }
 

@@ -1,3 +1,4 @@
+import type { ReplicaState } from '../../ports/replica-port.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import { awaitObserver, type CandidateContext, lookAgain } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
@@ -56,11 +57,11 @@ export function readiness({ e, launch }: CandidateContext, shareOf: RolloutRecor
   return isReady && present.fresh ? 'ready' : 'lapsed';
 }
 
-/** `waits`: it is dead, and continuity cannot start it now. */
-export function incumbentState({ e }: CandidateContext): 'runs' | 'returns' | 'waits' {
+/** The state of replica 1. While that one cannot be restarted, the further replicas are the incumbent (I14). */
+export function incumbentState({ e }: CandidateContext): ReplicaState {
   const { admitted, restart } = e.target;
   const process = admitted === null ? 'absent' : slotOf(e, admitted.document.activation).process.kind;
   if (restart !== null) return 'returns';
   if (process === 'seen') return 'runs';
-  return process === 'absent' && e.rollout?.restartWaits === true ? 'waits' : 'returns';
+  return process === 'absent' && e.rollout?.restartWaits === true ? (e.rollout.further ?? 'waits') : 'returns';
 }

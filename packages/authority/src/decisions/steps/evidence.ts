@@ -10,7 +10,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
-import type { FurtherReplica } from '../../ports/replica-port.ts';
+import type { FurtherReplica, ReplicaState } from '../../ports/replica-port.ts';
 import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
@@ -64,6 +64,8 @@ export interface RolloutEvidence {
   readonly canShare: boolean;
   /** Continuity cannot begin its next restart now. */
   readonly restartWaits: boolean;
+  /** The best state among the further replicas. */
+  readonly further?: ReplicaState | undefined;
   /** A `down` or `remove` that is queued behind its stages. */
   readonly stop?: Pick<TransactionRecord, 'id' | 'actor' | 'request'> | undefined;
 }

@@ -1,7 +1,7 @@
 import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { incarnationKey } from '@idunn/readiness';
 import { furtherUpTo, isFurther, orderId, replicaName, targetOf } from '../../model/replica-name.ts';
-import type { FurtherReplica, ReplicaOrder, ReplicaPort } from '../../ports/replica-port.ts';
+import type { FurtherReplica, ReplicaOrder, ReplicaPort, ReplicaState } from '../../ports/replica-port.ts';
 import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { scaleOf } from '../../records/scale.ts';
 import { QUEUE_LIMIT, type TargetRecord } from '../../records/target.ts';
@@ -54,7 +54,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     return [first, ...further.filter((actor) => actor !== undefined)];
   }
 
-  /** An event as people get it. One of a further replica also wakes the command that may wait for it. */
+  /** Reports a further replica's event under its target's name, and wakes the command that waits for it. */
   told(event: EngineEvent): readonly EngineEvent[] {
     if (!isFurther(event.target)) return [event];
     const { target, replica } = aboutOf(event.target);
@@ -79,6 +79,15 @@ export class ReplicaCoordinator implements ReplicaPort {
       return { replica, record, order, waitsOn: this.#around.actors.get(name)?.runs.get(id)?.waiting?.wait ?? null };
     };
     return Promise.all(furtherUpTo(scaleOf(target).highest).map(one));
+  }
+
+  furtherState(target: string): ReplicaState {
+    const further = this.actorsOf(target).slice(1);
+    const available = further.filter(({ record, restarts }) => record?.value.admitted && !restarts.waits);
+    if (available.length === 0) return 'waits';
+    return available.some(({ record, restarts }) => record?.value.restart === null && !restarts.isGone)
+      ? 'runs'
+      : 'returns';
   }
 
   async order(transaction: string, replica: number, order: ReplicaOrder): Promise<Outcome<'ordered'>> {

@@ -12,7 +12,7 @@ import { isoAt, noteOf } from '../show.ts';
 import type { RolloutState, RolloutsApi, RolloutView, Steering, SteeringReceipt } from './rollouts-api.ts';
 import { steer } from './steer.ts';
 
-/** Shows rollouts, and takes the operators' words about them. The targets' actors carry them out. */
+/** Shows rollouts, and accepts the operators' commands for them. The targets' actors carry them out. */
 export class RolloutControl implements RolloutsApi {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;
@@ -65,7 +65,7 @@ export class RolloutControl implements RolloutsApi {
 
   async steer(steering: Steering): Promise<Outcome<SteeringReceipt>> {
     const reload = (): void => this.#actors.get(steering.target)?.invalidate();
-    // A word whose answer was lost may have been taken.
+    // A command whose reply was lost may still have been recorded.
     const taken = await steer(this.#core, steering).catch((fault: unknown) => {
       reload();
       throw fault;
@@ -95,8 +95,10 @@ export class RolloutControl implements RolloutsApi {
   }
 }
 
-function stateOf(record: RolloutRecord, { state, result, ended }: TransactionRecord): RolloutState {
-  if (result?.outcome === 'admitted' || state.phase === 'draining' || state.phase === 'scaling') return 'promoted';
+function stateOf(record: RolloutRecord, { state, result, ended, log }: TransactionRecord): RolloutState {
+  // The candidate stays admitted even if a further replica then fails to follow.
+  const isFollowed = state.phase === 'scaling' || log.some(({ phase }) => phase === 'scaling');
+  if (result?.outcome === 'admitted' || state.phase === 'draining' || isFollowed) return 'promoted';
   if (ended) return 'aborted';
   return state.phase === 'aborting' || state.phase === 'returning' ? 'aborting' : record.state;
 }

@@ -27,7 +27,8 @@ export function readRollout(
     ...(isInStages(tx) ? queue.slice(1) : []).map((id) => journal.read('transaction', id)),
   ]).then(([policy, held, ...behind]) => {
     const stop = behind.find((one) => one !== null && endsTarget(one.value.request))?.value;
-    return { policy, record: held?.value ?? null, canShare, restartWaits, stop };
+    const further = ports.replicas?.furtherState(tx.target);
+    return { policy, record: held?.value ?? null, canShare, restartWaits, further, stop };
   });
 }
 

@@ -17,7 +17,7 @@ import type { Steering, SteeringReceipt } from './rollouts-api.ts';
 
 /**
  * One commit holds the receipt, the rollout and its history. It also rewrites the transaction, so that a move which the
- * engine decided before this word cannot commit after it (I12).
+ * engine decided before this command cannot commit after it (I12).
  */
 export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<SteeringReceipt>> {
   const { journal, ports } = core;
@@ -35,7 +35,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const held = head === undefined ? null : await journal.read('rollout', head);
     const receipts = await journal.read('receipts', target);
     const stale = asked.expect && (await whyChanged(journal, asked.expect, 'desired', target));
-    // Read last, because what the others show may be this very word, sent twice at once.
+    // Read last, because what the others show may be this very command, sent twice at once.
     const known = await journal.read('operation', operationId);
     if (known !== null) {
       const again = repeated(known, { ...asked, request });
@@ -97,7 +97,9 @@ function whyNotSteered(
   if (revision !== undefined && revision !== found) {
     return refusal('state-changed', `The rollout's revision is ${found}, not ${revision}. Nothing was done.`);
   }
-  if (verb === 'abort') return whyNotWithdrawn(tx, 'cancel');
+  // An abort promises the old build back. While the replicas follow, a cancel would leave both builds serving.
+  const isPromoted = held !== null && tx.state.phase === 'scaling';
+  if (verb === 'abort' && !isPromoted) return whyNotWithdrawn(tx, 'cancel');
   if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in ${tx.state.phase}, and in no stage.`);
   if (isInStages(tx) && tx.withdrawal === null) return null;
   const isEnding = tx.withdrawal !== null || 'why' in tx.state;
