@@ -108,6 +108,9 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     },
     upkeep: {
       ...upkeep,
+      // The time is the daemon's, whose clock may be behind this one. The agent has one key for all its life.
+      audit: (target, { sealedAtMs, ...asked }, signal) =>
+        upkeep.audit(target, { ...asked, sealedAtMs: Math.max(sealedAtMs, Date.parse(key.record.notBefore)) }, signal),
       logs: (target) => logs.list(target),
       logPage: logPages(logs, timers),
       async realPaths(target, paths) {

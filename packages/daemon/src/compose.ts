@@ -34,7 +34,7 @@ import { probeExternal } from './graph/probe.ts';
 import { Agents } from './machines/agents.ts';
 import { machinePorts } from './machines/engine-ports.ts';
 import { machineParts } from './machines/parts.ts';
-import { redactThere } from './machines/redact.ts';
+import { redactOn } from './machines/redact.ts';
 import { createMigrations } from './migrations.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
@@ -53,13 +53,13 @@ import { TenantSockets } from './tenants/sockets.ts';
 import { admittedOf } from './verify/dossier.ts';
 
 export interface Daemon {
-  /** Takes up what is unfinished, brings the observer up, and answers on the operator's socket. */
+  /** Resumes unfinished transactions, starts the observer, and listens on the operator's socket. */
   start(): Promise<Outcome<'serving'>>;
   /** Stops answering and deciding. Router, observer and workloads run on. */
   stop(): Promise<void>;
 }
 
-/** Puts the daemon together: ground, drivers, engine, API. Nothing here decides anything. `exit` ends it. */
+/** Connects the drivers, the engine and the API. Nothing here decides anything. `exit` ends the daemon. */
 export async function compose(context: DaemonContext, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
   const { notify } = context.fleet.last.fleet;
   const deps = { wallMs: () => context.machine.clock.wallMs(), uid: context.machine.user.uid };
@@ -71,7 +71,12 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const made = await createDrivers(context, agents.value);
   if (!made.ok) return made;
   const drivers = made.value;
-  const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: context.machine.timers });
+  const self = selfConnection({
+    ...drivers,
+    ...drivers.hosts.local,
+    target: OBSERVER_TARGET,
+    timers: context.machine.timers,
+  });
   const rehearsed = new Rehearsed(context.machine.clock);
   const region: RegionSlot = new RegionSlot(() => ({
     context,
@@ -85,7 +90,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const policies = new Policies(context);
   const engine = await engineOver(
     context,
-    { ...drivers, workload: rehearsed.over(drivers.workload) },
+    drivers,
+    rehearsed,
     (activation) => self.hold(activation),
     () => bindings.missing,
     region.home,
@@ -95,7 +101,15 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const certificates = composeCertificates(context, drivers, engine);
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
-  const telemetry = composeTelemetry(context, { ...drivers, engine, certificates, region, targets, listMachines });
+  const telemetry = composeTelemetry(context, {
+    ...drivers,
+    attendant: drivers.hosts.local.attendant,
+    engine,
+    certificates,
+    region,
+    targets,
+    listMachines,
+  });
   const keeper = observerKeeper({
     target: OBSERVER_TARGET,
     engine,
@@ -110,14 +124,11 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     engine,
     timers: context.machine.timers,
     deps,
-    // From the records alone: what is amiss with one target's disk or proxy delays no notice of another.
+    // Reads only the records, so that one target's failing disk or proxy delays no notice of another.
     redact: async (target, text) => {
       const activation = (await admittedOf(context.store, target))?.document.activation;
       if (activation === undefined) return text;
-      const remote = drivers.agents.at(engine.machineOf(target));
-      return remote === null
-        ? drivers.workload.redact(activation, text)
-        : redactThere(remote, target, activation, text);
+      return redactOn(drivers.hosts.on(engine.machineOf(target)), target, activation, text);
     },
     log: (text) => context.log.info({ part: 'notify' }, text),
   });
@@ -223,7 +234,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   });
 }
 
-/** The fleet's own stops, whose directories are there from now on: a missing one holds everything. */
+/** Creates the freeze and hold directories. A missing one counts as engaged. */
 async function stops(
   { machine, fleet, directories, log }: DaemonContext,
   unbound: () => Iterable<string>,
@@ -231,7 +242,7 @@ async function stops(
   const { state } = directories;
   for (const kind of ['freezes', 'holds']) {
     const made = await makeStopDirectory(join(state, kind));
-    // What runs is looked after all the same; deployments, or restarts, wait with an incident.
+    // The daemon starts anyway. Deployments or restarts then wait with an incident.
     if (!made.ok) log.warn({ part: 'stops' }, made.refusal.reason);
   }
   const { uid, name: owner } = machine.user;
@@ -257,6 +268,7 @@ async function stops(
 async function engineOver(
   context: DaemonContext,
   drivers: Drivers,
+  rehearsed: Rehearsed,
   holdObserver: (activation: string) => void,
   unbound: () => Iterable<string>,
   home: HomePort,
@@ -267,12 +279,12 @@ async function engineOver(
   const { link, bootstrap } = drivers;
   const choose = chooseObserver({ observerTarget: OBSERVER_TARGET, link, bootstrap });
   const own = withConnection(choose(OBSERVER_TARGET), holdObserver);
-  drivers.channel.subscribe((event) => {
+  drivers.hosts.local.channel.subscribe((event) => {
     if (event.kind === 'presence') bootstrap.hear(event.presence);
   });
   const local: MachinePorts = {
     ...drivers.hosts.local,
-    workload: drivers.workload,
+    workload: rehearsed.over(drivers.workload),
     removal: createRemoval(context, drivers),
     restore: drivers.backup,
     route: drivers.routes,
@@ -297,7 +309,7 @@ async function engineOver(
       links: {
         observer: link,
         router: drivers.router.link,
-        attendant: drivers.attendant.link,
+        attendant: drivers.hosts.local.attendant.link,
         'file-server': drivers.sites.server.link,
       },
     },

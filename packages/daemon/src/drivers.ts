@@ -1,10 +1,8 @@
 import { join } from 'node:path';
 import {
   type AcmeDriver,
-  type AttendantDriver,
   type BackupDriver,
   type BootstrapCorrelator,
-  type ChannelDriver,
   CommitSubjects,
   checkReadable,
   createAcmeDriver,
@@ -27,7 +25,6 @@ import {
   readSecret,
   routeFiles,
   routerBuild,
-  type SandboxAbilities,
   type SqliteLease,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
@@ -48,7 +45,6 @@ import {
   plannedSecrets,
   type ReleaseMover,
   type ReleaseService,
-  type RunnerPort,
   type SecretGrant,
   stagesDirectory,
 } from '@idunn/release';
@@ -75,7 +71,7 @@ import { builtLast } from './verify/dossier.ts';
 /** Everything outside that the daemon drives. */
 export interface Drivers {
   readonly hosts: Hosts;
-  /** The other machines. All the rest is about this one, but for planning. */
+  /** The connections to the agents. Only `machines/` uses them; all others ask `hosts`. */
   readonly agents: Agents;
   readonly release: ReleaseService;
   readonly mover: () => Promise<ReleaseMover>;
@@ -86,13 +82,9 @@ export interface Drivers {
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
-  readonly runner: RunnerPort;
   /** The control group that is delegated to the fleet, if one is. */
   readonly delegated: string | null;
   readonly workload: ProcessDriver;
-  readonly channel: ChannelDriver;
-  /** The lease connection of programs that do not speak for themselves. */
-  readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
   /** The built-in router alone; what is about one route goes through `routes`. */
@@ -104,8 +96,6 @@ export interface Drivers {
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
-  /** Really starts a sandbox, as a step's runner would. */
-  readonly trySandbox: () => Promise<Outcome<SandboxAbilities>>;
   /** What keeps a rehearsal to its copy, or what is in the way. */
   readonly rehearsalSandbox: FindSandbox;
 }
@@ -218,7 +208,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, channel, attendant, runner, digests, mover, linux } = host.drivers;
+  const { workload, lease, digests, mover, linux } = host.drivers;
   const { delegated, rehearsalSandbox } = linux;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
@@ -230,7 +220,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
-    if (agents.at(plan.machine) !== null) return planned;
+    if (hosts.on(plan.machine) !== hosts.local) return planned;
     const usable = await admitDrivers(context, linux, plan, request.retained === undefined);
     if (!usable.ok) return usable;
     // A retained release is not built again.
@@ -252,6 +242,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       });
     },
   };
+  const hosts: Hosts = createHosts(context, agents, { ...host, release }, packages);
   const backup = createBackupDriver({
     scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
@@ -304,7 +295,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     timers,
   });
   const parts = {
-    hosts: createHosts(context, agents, { ...host, release }, packages),
+    hosts,
     agents,
     release,
     mover,
@@ -314,11 +305,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     packages,
-    runner,
     delegated,
     workload,
-    channel,
-    attendant,
     lease,
     backup,
     router,
@@ -334,7 +322,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     link,
     bootstrap,
   };
-  return ok({ ...parts, trySandbox: () => linux.trySandbox(), rehearsalSandbox });
+  return ok({ ...parts, rehearsalSandbox });
 }
 
 /** I11: no mount of a runner shows what the authority keeps, any target's state, or the file of a secret. */

@@ -12,6 +12,7 @@ import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
 import {
+  type Binding,
   builderIdOf,
   explicitWaits,
   type Fleet,
@@ -25,7 +26,7 @@ import { readHistory } from './api/history.ts';
 import { readIncidents } from './api/incidents.ts';
 import type { ApiParts } from './api/parts.ts';
 import { createRequesters } from './api/requester.ts';
-import { attendantCheck, attendedByTarget } from './attendant/attended-view.ts';
+import { attendedByTarget } from './attendant/attended-view.ts';
 import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { backupSettings } from './backups/settings.ts';
 import { buildParts } from './builds.ts';
@@ -50,7 +51,6 @@ import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
 import { routeParts } from './routes/parts.ts';
-import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
 import { fileServerChecks } from './sites.ts';
 import { stopChanger } from './stops.ts';
@@ -62,7 +62,7 @@ import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
 
-/** What the API speaks for, over the real parts. */
+/** Implements the API's calls over the drivers and the engine. */
 export function apiParts(
   context: DaemonContext,
   drivers: Drivers,
@@ -74,11 +74,12 @@ export function apiParts(
   const { machine, fleet, store, keyring, directories, authority } = context;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();
+  const { local } = drivers.hosts;
   const observerStarted = firstLink(drivers.link, machine);
   const helpers = async (): Promise<Pick<Version, 'helpers' | 'outdated'>> => {
     const router = await drivers.router.look();
     const observer = await engine.target(OBSERVER_TARGET);
-    const attendant = await drivers.attendant.status();
+    const attendant = await local.attendant.status();
     const isCurrent = {
       router: router.ok && !router.value.outdated,
       observer: isObserverCurrent(),
@@ -120,9 +121,9 @@ export function apiParts(
       for (const { target, admitted, replicas } of views) {
         if (admitted === null) continue;
         const runs =
-          drivers.agents.running !== null && drivers.agents.at(engine.machineOf(target)) !== null
-            ? plannedUser((await admittedDossier(store, target))?.plan)
-            : await drivers.workload.runsAs(admitted.activation);
+          hostOf(target) === local
+            ? await local.runsAs(admitted.activation)
+            : plannedUser((await admittedDossier(store, target))?.plan);
         // Replicas share the target's users.
         if (runs !== null)
           found[target] = (replicas?.wanted ?? 1) > 1 ? { ...runs, separation: 'user-per-target' } : runs;
@@ -190,12 +191,12 @@ export function apiParts(
       if (!isDigest(digest)) return refused(refusal('subject-unknown', `${digest} is not a digest`));
       const incarnation = context.machines.entries().length === 0 ? null : await incarnationOf(store, digest);
       const plan = incarnation === null ? undefined : (await dossierOf(store, incarnation))?.plan;
-      return ((plan && drivers.agents.at(plan.machine)) ?? drivers).release.installed(digest);
+      return drivers.hosts.on(plan?.machine ?? machine.name).release.installed(digest);
     },
     async dossier(of) {
       const incarnation = 'incarnation' in of ? of.incarnation : await incarnationOf(store, of.release);
       const found = incarnation === null ? null : await dossierOf(store, incarnation);
-      return found === null ? null : dossierAnswer(found, directories.releases, drivers, machine.timers);
+      return found === null ? null : dossierAnswer(found, drivers.hosts, machine.timers);
     },
     verify,
     history: (options) => readHistory(store, engine, options),
@@ -232,8 +233,8 @@ export function apiParts(
     graphViews: graphViews(context, drivers.release, engine),
     pushes: pushParts(context, drivers.source),
     attended: async (only) => ({
-      ...(await attendedElsewhere(context, drivers.agents, engine, only)),
-      ...(await attendedByTarget(drivers.attendant, machine.clock, only)),
+      ...(await attendedElsewhere(context, drivers.hosts, engine, only)),
+      ...(await attendedByTarget(local.attendant, machine.clock, only)),
     }),
     certificates,
     doctor: async () => [
@@ -304,6 +305,9 @@ async function doctorChecks(
       : good('router', `pid ${router.value.pid} answers`)
     : { check: 'router', verdict: 'bad', detail: router.refusal.reason, remedy: router.refusal.remedy };
   const own = fleetOn(fleet.last.fleet, machine.name);
+  const targetsWith = (has: (binding: Binding) => boolean): string[] =>
+    [...own.bindings].flatMap(([target, { binding }]) => (has(binding) ? [target] : []));
+  const { doctor } = drivers.hosts.local;
   const peer = drivers.link.peer();
   const observing: DoctorCheck =
     peer === null
@@ -314,10 +318,12 @@ async function doctorChecks(
     clocks,
     routing,
     observing,
-    await attendantCheck(drivers.attendant),
+    await doctor.attendant(),
     ...(await fileServerChecks(drivers.sites.server)),
-    await stepSandboxCheck(own, drivers),
-    await rehearsalCheck(own, drivers),
+    ...(await doctor.sandboxes({
+      building: targetsWith(({ runner }) => Object.values(runner).some(({ kind }) => kind === 'bubblewrap')),
+      stateful: targetsWith(({ state }) => state !== undefined),
+    })),
     await readerCheck(machine, fleet.last.fleet, drivers.source),
     forwardedCheck(own),
     separationCheck(machine, own),

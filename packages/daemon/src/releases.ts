@@ -33,7 +33,7 @@ export function releaseParts(
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared' | 'stateChange' | 'sitePlan'> {
   const sites = siteReleases(store, drivers, lives);
 
-  const on = ({ machine }: Plan) => drivers.agents.at(machine) ?? drivers;
+  const on = ({ machine }: Plan) => drivers.hosts.on(machine);
 
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {

@@ -1,8 +1,10 @@
 import type { MachinePorts } from '@idunn/authority';
-import type { AttendantDriver, ChannelDriver, LogReader, SqliteLease } from '@idunn/drivers';
+import type { AttendantDriver, ChannelDriver, LogReader, Separation, SqliteLease } from '@idunn/drivers';
+import type { Outcome } from '@idunn/kernel';
 import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
+import type { HostDoctor } from './doctor/checks.ts';
 import type { Runtime } from './runtime/port.ts';
-import type { HostUpkeep } from './upkeep/port.ts';
+import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 
 /** One machine, as the daemon sees it. On an agent's machine, every call may throw `MachineSilent`. */
 export interface Host extends Omit<MachinePorts, 'route'> {
@@ -15,12 +17,27 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly release: ReleaseService;
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
+  readonly doctor: HostDoctor;
+  /** What the attendant reports about itself and its programs. */
+  readonly attendant: Pick<AttendantDriver, 'status' | 'attended' | 'metrics' | 'link'>;
+  /** The user of a running program; `null` if that is Idunn's own. */
+  readonly runsAs: (activation: string) => Promise<Separation | null>;
+  readonly teardown: Teardown;
   /** For features that exist only on the daemon's machine, such as adoption and regions. Others use `Host`. */
   readonly drivers: R & SharedDrivers;
   /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
   readonly beginAttending: () => void;
   /** Closes connections and files. Programs and helpers keep running. */
   readonly close: () => Promise<void>;
+}
+
+/** The steps that end a whole fleet on this machine, once its targets are down. */
+export interface Teardown {
+  /** Makes the process managers forget the names that no activation owns. */
+  clearManagers(): Promise<Outcome<'removed'>>;
+  removeBuilds(target: string, builds: Pick<TargetFiles, 'releases' | 'inputs'>): Promise<void>;
+  readonly stopAttendant: AttendantDriver['stop'];
+  removeControlGroups(): void;
 }
 
 /** The drivers that are the same on every system. */

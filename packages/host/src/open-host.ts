@@ -6,15 +6,17 @@ import {
   createSqliteLease,
   logReader,
   programPorts,
+  removeFleetGroups,
   type WorkloadDriverOptions,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
+import { createDoctor } from './doctor/checks.ts';
 import type { LocalHost } from './host.ts';
 import type { HostOptions } from './options.ts';
 import { createReleases } from './release/release.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
-import { createUpkeep } from './upkeep/upkeep.ts';
+import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
 /** Creates everything that touches this machine. `openRuntime` supplies the drivers that differ by system. */
 export async function openHost<R extends Runtime>(
@@ -28,7 +30,7 @@ export async function openHost<R extends Runtime>(
     stages: stagesDirectory(directories.cache),
     options: { ...workloadOptions(options), compiled: async (request) => tools?.compiled(request) ?? {} },
   });
-  const { workload } = runtime;
+  const { workload, linux } = runtime;
   const { release, tools, facts, mover } = createReleases(options, runtime, digests);
   const { channel, attendant } = connectPrograms(workload, {
     audience: { fleet, machine },
@@ -53,6 +55,15 @@ export async function openHost<R extends Runtime>(
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: createUpkeep(options, drivers),
     facts,
+    doctor: createDoctor(attendant, linux),
+    attendant,
+    runsAs: async (activation) => (await linux?.workload.runsAs(activation)) ?? null,
+    teardown: {
+      clearManagers: async () => (await linux?.workload.clearManagers(null)) ?? ok('removed'),
+      removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),
+      stopAttendant: () => attendant.stop(),
+      removeControlGroups: () => void (linux && removeFleetGroups(name, linux.delegated)),
+    },
     drivers,
     beginAttending: () => attending.begin(),
     async close() {

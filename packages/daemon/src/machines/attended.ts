@@ -4,7 +4,7 @@ import { within } from '@idunn/kernel';
 import { type Plan, startKindOf } from '@idunn/release';
 import { shownOf } from '../attendant/attended-view.ts';
 import type { DaemonContext } from '../context.ts';
-import type { Agents } from './agents.ts';
+import type { Hosts } from './hosts.ts';
 
 /** A status shows no readings rather than wait for a link that was just cut. */
 const PATIENCE_MS = 500;
@@ -12,15 +12,15 @@ const PATIENCE_MS = 500;
 /** The last readings of the attended programs on other machines, by target. */
 export async function attendedElsewhere(
   { machines, machine }: DaemonContext,
-  agents: Agents,
+  hosts: Hosts,
   engine: Pick<EngineApi, 'machineOf'>,
   only?: readonly string[],
 ): Promise<Record<string, TargetStatus['attended']>> {
   const found: Record<string, TargetStatus['attended']> = {};
   const all = new Set(machines.entries().flatMap(({ signers }) => signers.map(({ target }) => target)));
   const asked = [...all].map(async (target) => {
-    const remote = only?.includes(target) === false ? null : agents.at(engine.machineOf(target));
-    if (remote?.link.standing().kind !== 'attached') return;
+    const remote = only?.includes(target) === false ? null : hosts.on(engine.machineOf(target));
+    if (remote?.link?.standing().kind !== 'attached') return;
     const programs = await within(machine.timers, PATIENCE_MS, remote.upkeep.attended(target)).catch(() => []);
     if (programs !== 'late') found[target] = programs.map((one) => shownOf(one, machine.clock));
   });

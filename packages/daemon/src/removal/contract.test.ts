@@ -7,7 +7,8 @@ import { after } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, removalPortContract, SAMPLE_BUILD, SAMPLE_TARGET } from '@idunn/authority/testing';
 import { createSqliteLease } from '@idunn/drivers';
-import { digestJson, ok, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { createUpkeep } from '@idunn/host';
+import { digestJson, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { pino } from 'pino';
 import { openDaemonContext } from '../context.ts';
@@ -49,22 +50,13 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   const logs = join(context.directories.logs, plan.target);
   for (const directory of [state.root, logs]) await mkdir(directory);
   await writeFile(join(logs, 'act-old.log'), 'its last words');
-  const workload = {
-    clearManagers: async () => ok('removed' as const),
-    retire: () => assert.fail('no activation waits to be retired'),
-    releaseUsers: () => assert.fail('no plan has dynamic users'),
-  };
+  const workload = { retire: () => assert.fail('no activation waits to be retired') };
   const runner = { endAll: () => assert.fail('no build was left') };
   const acme = { names: async () => [], remove: async () => undefined };
+  const drivers = { lease, workload, runner } as unknown as Parameters<typeof createUpkeep>[1];
+  const upkeep = createUpkeep({ ...context, key: context.authority, clock: edges.clock }, drivers);
   return {
-    removal: createRemoval(context, {
-      lease,
-      workload,
-      runner,
-      acme,
-      agents: { at: () => null },
-      packages: packagesOn(context),
-    }),
+    removal: createRemoval(context, { acme, hosts: { on: () => ({ lease, upkeep }) }, packages: packagesOn(context) }),
     lease,
     plan,
     hasFiles: () => existsSync(logs),

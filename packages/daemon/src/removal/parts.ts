@@ -1,6 +1,5 @@
 import type { EngineApi, Requester } from '@idunn/authority';
 import type { FleetEnding } from '@idunn/client';
-import { removeFleetGroups } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EndingParts } from '../api/ending-parts.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
@@ -9,7 +8,7 @@ import type { ObserverKeeper } from '../observer/keeper.ts';
 import { readRecord } from '../records.ts';
 import type { RegionSlot } from '../region/slot.ts';
 import { checkAllDown, stopHelpers, stopObserver } from './end-fleet.ts';
-import { removeBuildsOf } from './port.ts';
+import { buildsOf } from './port.ts';
 import { previewRemoval } from './preview.ts';
 
 export interface EndingDeps {
@@ -22,25 +21,26 @@ export interface EndingDeps {
   readonly exit: () => void;
 }
 
-/** What the API speaks for when a target or the whole fleet is ended. */
+/** The API's calls that end a target or the whole fleet. */
 export function endingParts({ context, drivers, engine, keeper, region, exit }: EndingDeps): EndingParts {
+  const { teardown } = drivers.hosts.local;
   let isEnding = false;
 
   async function end(remove: boolean, by: Requester): Promise<Outcome<FleetEnding>> {
     const down = await checkAllDown(context, remove);
     if (!down.ok) return down;
-    const cleared = await drivers.workload.clearManagers(null);
+    const cleared = await teardown.clearManagers();
     if (remove && !cleared.ok) return cleared;
     keeper.stop();
     const observer = await stopObserver(context, engine, by);
     if (!observer.ok) return observer;
-    if (remove) await removeBuildsOf(context, drivers, OBSERVER_TARGET);
+    if (remove) await teardown.removeBuilds(OBSERVER_TARGET, await buildsOf(context, OBSERVER_TARGET));
     const member = region.membership();
     if (member.ok) await member.value.end();
     const helpers = await stopHelpers(drivers);
     if (!helpers.ok) return helpers;
     const { id } = context.fleet.last.fleet;
-    removeFleetGroups(id, drivers.delegated);
+    teardown.removeControlGroups();
     exit();
     return ok({ schema: 'idunn.fleet-ending/v1', fleet: id, processes: { ...helpers.value, daemon: process.pid } });
   }

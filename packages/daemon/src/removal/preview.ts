@@ -7,7 +7,7 @@ import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { recordedPlan, recordedState } from './records.ts';
-import { diskOf, realPathsHere, whyNotDeletable } from './state.ts';
+import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
 
 /** What a removal would delete of the target's state, and all that it would leave. Refused as the removal would be. */
 export async function previewRemoval(
@@ -33,7 +33,7 @@ export async function previewRemoval(
   // With the machine's name, so that nobody takes it for a path of this one.
   const shown = (path: string): string => (machine === context.machine.name ? path : `${machine}:${path}`);
   const existing = async (paths: readonly string[]): Promise<string[]> => {
-    const real = await diskOf(drivers, target, machine)?.realPaths(paths);
+    const real = await hostUnlessRemoved(drivers, machine)?.upkeep.realPaths(target, paths);
     return paths.filter((_, at) => typeof real?.[at] === 'string');
   };
   const stores = state === undefined ? [] : stateEntries(state).map((entry) => join(state.root, entry));
@@ -48,7 +48,10 @@ export async function previewRemoval(
     { what: 'fleet-logs', path: directories.logs },
   ] as const;
   const named = own.flatMap(({ what, path }) => (path === undefined ? [] : [{ what, path }]));
-  const real = await realPathsHere(named.map(({ path }) => path));
+  const real = await drivers.hosts.local.upkeep.realPaths(
+    target,
+    named.map(({ path }) => path),
+  );
   return ok({
     schema: 'idunn.removal/v1',
     target,

@@ -1,43 +1,19 @@
-import { realpath } from 'node:fs/promises';
-import { deleteState } from '@idunn/drivers';
+import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { fleetOn, type StateContract } from '@idunn/release';
+import { fleetOn } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import type { Drivers } from '../drivers.ts';
 import type { RecordedState } from './records.ts';
 
-export interface StateDrivers extends Pick<Drivers, 'lease'> {
-  readonly agents: Pick<Drivers['agents'], 'at'>;
+type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link'>;
+
+export interface StateDrivers {
+  readonly hosts: { on(machine: string): StateHost };
 }
 
-/** The disk that a target's state is on. */
-interface StateDisk {
-  readonly lease: Pick<Drivers['lease'], 'readClaim'>;
-  /** `null` for a path that is not there. */
-  realPaths(paths: readonly string[]): Promise<readonly (string | null)[]>;
-  close(state: StateContract): Promise<unknown>;
-  erase(state: StateContract): Promise<void>;
-}
-
-export const realPathsHere: StateDisk['realPaths'] = (paths) =>
-  Promise.all(paths.map((path) => realpath(path).catch(() => null)));
-
-/** `null` on a machine that was removed: nothing there can be touched any more. */
-export function diskOf({ lease, agents }: StateDrivers, target: string, machine: string): StateDisk | null {
-  const remote = agents.at(machine);
-  if (remote === null)
-    return { lease, realPaths: realPathsHere, close: (state) => lease.release(state), erase: deleteState };
-  if (remote.link.standing().kind === 'removed') return null;
-  const { upkeep } = remote;
-  return {
-    lease: remote.lease,
-    realPaths: (paths) => upkeep.realPaths(target, paths),
-    close: (state) => upkeep.closeState(target, state),
-    async erase(state) {
-      const erased = await upkeep.removeState(target, state);
-      if (!erased.ok) throw new Error(`${erased.refusal.reason} ${erased.refusal.remedy}`);
-    },
-  };
+/** `null` for a machine that was removed from the fleet: nothing there can be touched any more. */
+export function hostUnlessRemoved({ hosts }: StateDrivers, machine: string): StateHost | null {
+  const host = hosts.on(machine);
+  return host.link?.standing().kind === 'removed' ? null : host;
 }
 
 /**
@@ -50,8 +26,8 @@ export async function whyNotDeletable(
   target: string,
   { state, machine }: RecordedState,
 ): Promise<Refusal | null> {
-  const disk = diskOf(drivers, target, machine);
-  if (disk === null) {
+  const host = hostUnlessRemoved(drivers, machine);
+  if (host === null) {
     const remedy = `Leave --delete-state out, and delete ${state.root} on ${machine} yourself.`;
     const isGone = machines.entry(machine)?.removed?.destroyed === true;
     return isGone ? null : refusal('state-not-deletable', `${machine} was removed from the fleet.`, { remedy });
@@ -61,12 +37,13 @@ export async function whyNotDeletable(
     other === target || binding.state === undefined ? [] : [{ other, root: binding.state.root }],
   );
   const roots = [state.root, ...others.map(({ root }) => root)];
-  const [own = '', ...theirs] = (await disk.realPaths(roots)).map((real, at) => asDirectory(real ?? roots[at] ?? ''));
+  const resolved = await host.upkeep.realPaths(target, roots);
+  const [own = '', ...theirs] = resolved.map((real, at) => asDirectory(real ?? roots[at] ?? ''));
   const shared = others[theirs.findIndex((one) => one.startsWith(own) || own.startsWith(one))];
   if (shared !== undefined) {
     return refusal('state-not-deletable', `The binding of ${shared.other} names ${shared.root} as its state root.`);
   }
-  const claim = await disk.lease.readClaim(state);
+  const claim = await host.lease.readClaim(state);
   if (claim.kind === 'unknown') return refusal('claim-unreadable', `The owner claim: ${claim.because}.`);
   if (claim.kind === 'absent' || (claim.value.fleet === id && claim.value.target === target)) return null;
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);

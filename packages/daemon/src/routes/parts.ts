@@ -3,7 +3,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import type { RouteParts } from '../api/parts.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { redactThere } from '../machines/redact.ts';
+import { redactOn } from '../machines/redact.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';
 
@@ -24,10 +24,7 @@ export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Dr
         const admitted = await admittedDossier(store, target);
         const activation = admitted?.body?.document.activation;
         if (activation === undefined || admitted === null || admitted.plan.launch.secrets.length === 0) return text;
-        const remote = drivers.agents.at(admitted.plan.machine);
-        return remote === null
-          ? drivers.workload.redact(activation, text)
-          : redactThere(remote, target, activation, text);
+        return redactOn(drivers.hosts.on(admitted.plan.machine), target, activation, text);
       };
       return ok(readAccessLog({ files: files.accessFiles(target), timers: machine.timers, redact }, choice, signal));
     },

@@ -2,43 +2,37 @@ import type { WorkloadPort } from '@idunn/authority';
 import type { DeepReadonly, DossierAnswer } from '@idunn/client';
 import { ok, type Timers, unknown, within } from '@idunn/kernel';
 import { mainProcess } from '@idunn/readiness';
-import { releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from './dossier.ts';
 
 const PATIENCE_MS = 2_000;
 
-/** A dossier as the API tells it, with the process as it is observed at this moment. */
+/** A dossier in the API's shape, with the process as the host observes it now. */
 export async function dossierAnswer(
   { record, plan, body, ready }: Dossier,
-  releases: string,
-  { agents, workload }: Pick<Drivers, 'agents'> & { readonly workload: Pick<WorkloadPort, 'observe'> },
+  hosts: Drivers['hosts'],
   timers: Timers,
 ): Promise<DeepReadonly<DossierAnswer>> {
   const { incarnation, transaction, release, sealedAt } = record;
-  const remote = agents.at(plan.machine);
+  const { link, workload, upkeep } = hosts.on(plan.machine);
   // The records answer all the rest, also while the machine is silent.
   const orElse = async <T>(asking: Promise<T>, instead: (because: string) => T): Promise<T> => {
+    if (link === undefined) return asking;
     const answer = await within(timers, PATIENCE_MS, asking.then(ok, asRefused));
     if (answer === 'late') return instead(`${plan.machine} has not answered in time`);
     return answer.ok ? answer.value : instead(answer.refusal.reason);
   };
-  const observe: WorkloadPort['observe'] = (...asked) =>
-    remote === null ? workload.observe(...asked) : orElse(remote.workload.observe(...asked), unknown);
-  const [directory, process] = await Promise.all([
-    remote === null
-      ? releaseDirectory(releases, release.release)
-      : orElse(remote.upkeep.releaseDirectory(plan.target, release.release), () => '?').then(
-          (path) => `${plan.machine}:${path}`,
-        ),
+  const observe: WorkloadPort['observe'] = (...asked) => orElse(workload.observe(...asked), unknown);
+  const [path, process] = await Promise.all([
+    orElse(upkeep.releaseDirectory(plan.target, release.release), () => '?'),
     body === null ? null : processAnswer(body, { observe }, plan.launch.endpoint?.socket === true),
   ]);
   return {
     incarnation,
     transaction,
     sealedAt: new Date(sealedAt.wallMs).toISOString(),
-    directory,
+    directory: link === undefined ? path : `${plan.machine}:${path}`,
     receipt: ready?.receipt ?? null,
     plan,
     release,

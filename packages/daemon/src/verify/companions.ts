@@ -1,31 +1,29 @@
-import type { JoinedProcess } from '@idunn/drivers';
+import type { ReleaseFindings } from '@idunn/host';
 import { type AuditCheck, companionLaunch, sealedProgram } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
-/** Each companion as the driver observes it now, held against the seal (I2). */
-export async function companionChecks(
+/** Compares each companion, as the host has observed it, with the seal (I2). */
+export function companionChecks(
   { plan, record: { release } }: Dossier,
-  joined: () => Promise<readonly Pick<JoinedProcess, 'name' | 'pid' | 'observe'>[]>,
-): Promise<AuditCheck[]> {
-  return Promise.all(
-    (plan.launch.companions ?? []).map(async (companion): Promise<AuditCheck> => {
-      const check = `process ${companion.name}`;
-      const process = (await joined()).find(({ name }) => name === companion.name);
-      const observed = await process?.observe();
-      if (observed?.kind === 'unknown') return { check, verdict: 'unknown', detail: observed.because };
-      if (process === undefined || observed?.kind !== 'seen')
-        return { check, verdict: 'differs', detail: 'it does not run' };
-      const sealed = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, release.artifacts);
-      if (!sealed.ok) return { check, verdict: 'differs', detail: sealed.refusal.reason };
-      const { executable, entry, argv, launchedArgv } = observed.value;
-      const others = [
-        ...(executable === sealed.value.executableDigest ? [] : ['executable']),
-        ...(entry?.digest === sealed.value.entry?.digest ? [] : ['entry']),
-        ...(argv === launchedArgv ? [] : ['argv']),
-      ];
-      return others.length === 0
-        ? { check, verdict: 'ok', detail: `pid ${process.pid}: executable, entry and argv are as sealed` }
-        : { check, verdict: 'differs', detail: `pid ${process.pid} has another ${others.join(' and ')}` };
-    }),
-  );
+  running: ReleaseFindings['companions'],
+): AuditCheck[] {
+  return (plan.launch.companions ?? []).map((companion): AuditCheck => {
+    const check = `process ${companion.name}`;
+    const process = running.find(({ name }) => name === companion.name);
+    const observed = process?.observed;
+    if (observed?.kind === 'unknown') return { check, verdict: 'unknown', detail: observed.because };
+    if (process === undefined || observed?.kind !== 'seen')
+      return { check, verdict: 'differs', detail: 'it does not run' };
+    const sealed = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, release.artifacts);
+    if (!sealed.ok) return { check, verdict: 'differs', detail: sealed.refusal.reason };
+    const { executable, entry, argv, launchedArgv } = observed.value;
+    const others = [
+      ...(executable === sealed.value.executableDigest ? [] : ['executable']),
+      ...(entry?.digest === sealed.value.entry?.digest ? [] : ['entry']),
+      ...(argv === launchedArgv ? [] : ['argv']),
+    ];
+    return others.length === 0
+      ? { check, verdict: 'ok', detail: `pid ${process.pid}: executable, entry and argv are as sealed` }
+      : { check, verdict: 'differs', detail: `pid ${process.pid} has another ${others.join(' and ')}` };
+  });
 }

@@ -1,15 +1,6 @@
-import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import {
-  type EngineApi,
-  replicaIn,
-  type StaticView,
-  servedSite,
-  type TargetView,
-  type WorkloadPort,
-} from '@idunn/authority';
+import { type EngineApi, replicaIn, type StaticView, servedSite, type TargetView } from '@idunn/authority';
 import type { Verify } from '@idunn/client';
-import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type KeyRecord, keyIdOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { MachineRecords } from '../machines/records.ts';
@@ -18,9 +9,8 @@ import { furtherRecords } from '../replicas.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import { companionChecks } from './companions.ts';
 import { admittedDossier, type Dossier } from './dossier.ts';
-import { checksElsewhere } from './elsewhere.ts';
 import { replicasCheck, viewOfReplica } from './replicas.ts';
-import { type FilePlace, runtimeChecks } from './runtime.ts';
+import { runtimeChecks } from './runtime.ts';
 import { siteChecks } from './site.ts';
 import { sourceChecks } from './source.ts';
 
@@ -31,7 +21,7 @@ const LIMIT_MS = 10 * 60_000;
 export interface VerifierParts {
   readonly store: RecordReader;
   readonly engine: Pick<EngineApi, 'target'>;
-  readonly drivers: Pick<Drivers, 'workload' | 'source' | 'sites' | 'agents'>;
+  readonly drivers: Pick<Drivers, 'hosts' | 'source' | 'sites'>;
   readonly machines: Pick<MachineRecords, 'entry'>;
   readonly releases: string;
   readonly timers: Timers;
@@ -75,26 +65,22 @@ async function verify(
   const [dossier, view] = await Promise.all([admittedDossier(parts.store, target), parts.engine.target(target)]);
   if (view?.static) return verifySite(parts, { target, view: view.static, source }, signal);
   if (dossier === null || dossier.body === null || view === null) return nothingToVerify(target);
-  const { record, plan, body } = dossier;
-  const directory = releaseDirectory(parts.releases, body.release);
-  const audit = {
-    directory,
-    release: body.release,
-    plan,
-    keys: parts.authorityKeys,
-    sealedAtMs: record.sealedAt.wallMs,
-  };
-  const remote = parts.drivers.agents.at(plan.machine);
-  const [origin, ...installed] = await Promise.all([
+  const { plan, body } = dossier;
+  const [origin, installed] = await Promise.all([
     source ? sourceChecks(plan, parts.drivers.source, signal) : [],
-    ...(remote === null
-      ? [auditInThread(audit, signal), processChecks(parts, dossier, viewOfReplica(view, 1))]
-      : [checksElsewhere(parts, remote, { ...dossier, body }, view, signal)]),
+    hostChecks(parts, dossier, viewOfReplica(view, 1), signal),
   ]);
-  const checks: AuditCheck[] = [...origin, incarnationCheck(dossier), ...installed.flat(), ...replicasCheck(view)];
+  const checks: AuditCheck[] = [
+    ...origin,
+    incarnationCheck(dossier),
+    ...machineCheck(parts, dossier),
+    ...installed,
+    ...replicasCheck(view),
+  ];
   for (const { target: name } of await furtherRecords(parts.store, target)) {
     const further = await admittedDossier(parts.store, name);
-    const found = further === null ? [] : await processChecks(parts, further, viewOfReplica(view, replicaIn(name)));
+    const replica = viewOfReplica(view, replicaIn(name));
+    const found = further === null ? [] : await hostChecks(parts, further, replica, signal, { skipsFiles: true });
     checks.push(...found.map((one) => ({ ...one, check: `replica ${replicaIn(name)}: ${one.check}` })));
   }
   return ok({
@@ -108,23 +94,43 @@ async function verify(
   });
 }
 
-/** What is checked of each replica. */
-async function processChecks(parts: VerifierParts, dossier: Dossier, view: TargetView): Promise<AuditCheck[]> {
-  const { body } = dossier;
+/** The host reads its disk and the processes of one replica. The daemon compares the answer with the records. */
+async function hostChecks(
+  parts: VerifierParts,
+  dossier: Dossier,
+  view: TargetView,
+  signal: AbortSignal,
+  scope: { readonly skipsFiles?: true } = {},
+): Promise<AuditCheck[]> {
+  const { plan, record, body } = dossier;
   if (body === null) return [];
-  const { workload } = parts.drivers;
-  const port: WorkloadPort = workload;
-  const [observed, place, observer, served] = await Promise.all([
-    port.observe(body.handle, body.release),
-    entryPlace(releaseDirectory(parts.releases, body.release), dossier),
+  const { upkeep, workload } = parts.drivers.hosts.on(plan.machine);
+  const asked = { plan, release: body.release, activation: body.document.activation, ...scope };
+  const [found, observed, observer] = await Promise.all([
+    upkeep.audit(plan.target, { ...asked, sealedAtMs: record.sealedAt.wallMs }, signal),
+    workload.observe(body.handle, body.release),
     parts.observerPublicKey(),
-    workload.processOf(body.document.activation),
   ]);
   return [
-    ...runtimeChecks(dossier, observed, place),
-    ...(await companionChecks(dossier, () => workload.joined(body.document.activation))),
-    ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
+    ...found.checks,
+    ...runtimeChecks(dossier, observed, found.entryPlace),
+    ...companionChecks(dossier, found.companions),
+    ...authorityChecks(dossier, view, found.socket),
     ...readyCheck(dossier, observer),
+  ];
+}
+
+/** An agent must have sealed the release with the key that its machine joined with. */
+function machineCheck({ machines }: VerifierParts, { plan, record }: Dossier): AuditCheck[] {
+  const entry = machines.entry(plan.machine);
+  if (entry === null) return [];
+  const keyId = keyIdOf(Buffer.from(entry.publicKey ?? '', 'base64'));
+  const { sealedBy } = record.release;
+  const check = 'machine';
+  return [
+    sealedBy === keyId
+      ? { check, verdict: 'ok', detail: `sealed and read by ${plan.machine}, which joined with ${keyId}` }
+      : { check, verdict: 'unknown', detail: `sealed by ${sealedBy}; ${plan.machine} has joined anew with ${keyId}` },
   ];
 }
 
@@ -153,13 +159,13 @@ async function verifySite(
   return ok({ schema: 'idunn.verify/v1', ...about, verdict: verdictOf(checks), checks });
 }
 
-/** The worst of them: a difference outweighs what could not be seen, and that outweighs what is well. */
+/** The worst verdict: `differs`, then `unknown`, then `ok`. */
 function verdictOf(checks: readonly AuditCheck[]): AuditCheck['verdict'] {
   const has = (wanted: AuditCheck['verdict']): boolean => checks.some(({ verdict }) => verdict === wanted);
   return has('differs') ? 'differs' : has('unknown') ? 'unknown' : 'ok';
 }
 
-/** What was published, what was sealed and what was admitted are about one release. */
+/** Expected, the seal and the admission must name the same release. */
 function incarnationCheck({ record, body }: Dossier): AuditCheck {
   const { expected, release } = record;
   const check = 'incarnation';
@@ -172,14 +178,4 @@ function incarnationCheck({ record, body }: Dossier): AuditCheck {
   return wrong.length === 0
     ? { check, verdict: 'ok', detail: record.incarnation }
     : { check, verdict: 'differs', detail: `${wrong.join('; ')}; sealed is ${release.release}` };
-}
-
-async function entryPlace(directory: string, { record: { release } }: Dossier): Promise<FilePlace> {
-  if (release.entry === null) return null;
-  try {
-    const { dev, ino } = await stat(join(directory, release.entry.artifact, release.entry.path), { bigint: true });
-    return { device: String(dev), inode: String(ino) };
-  } catch {
-    return null;
-  }
 }

@@ -1,11 +1,22 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AuditCheck, Plan, StateContract } from '@idunn/release';
+import type { AuditCheck, LaunchContract, Plan, StateContract } from '@idunn/release';
 
-/** What `idunn verify` needs of the disk and of the processes beside the main one. */
+export interface HostAuditRequest {
+  readonly plan: Plan;
+  readonly release: Digest;
+  readonly activation: string;
+  readonly sealedAtMs: number;
+  /** For a further replica, whose release has been read already. */
+  readonly skipsFiles?: true;
+}
+
+/** What `idunn verify` needs to know about the disk and the companions. */
 export interface ReleaseFindings {
   readonly checks: readonly AuditCheck[];
   readonly entryPlace: { readonly device: string; readonly inode: string } | null;
+  /** The Unix socket that the program listens on, if it has one. */
+  readonly socket?: string;
   readonly companions: readonly {
     readonly name: string;
     readonly pid: number;
@@ -27,12 +38,14 @@ export interface AttendedProgram {
   } | null;
 }
 
-/** What the daemon's records name of a target on that machine. */
+/** What a target has left on a machine, according to the daemon's records. */
 export interface TargetFiles {
   readonly activations: readonly string[];
   readonly releases: readonly Digest[];
   /** Pinned inputs that no other target uses. */
   readonly inputs: readonly Digest[];
+  /** A launch for which a manager has reserved users. */
+  readonly withDynamicUsers?: LaunchContract;
 }
 
 /** What the daemon's commands ask of a machine, beside the engine's calls. Every call can be repeated. */
@@ -41,11 +54,7 @@ export interface HostUpkeep {
   redact(target: string, activation: string, text: string): Promise<string>;
   attended(target: string): Promise<readonly AttendedProgram[]>;
   /** Reads every byte of the release, and checks its provenance by the machine's key. */
-  audit(
-    target: string,
-    asked: { readonly plan: Plan; readonly release: Digest; readonly activation: string; readonly sealedAtMs: number },
-    signal: AbortSignal,
-  ): Promise<ReleaseFindings>;
+  audit(target: string, asked: HostAuditRequest, signal: AbortSignal): Promise<ReleaseFindings>;
   releaseDirectory(target: string, release: Digest): Promise<string>;
   /** Each path with its links followed; `null` for one that is not there. */
   realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;

@@ -1,18 +1,34 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { deleteState, gitCachesOf, removeActivations } from '@idunn/drivers';
+import { deleteState, gitCachesOf, grantFile, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
 import type { SharedDrivers } from '../host.ts';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
-import type { HostUpkeep } from './port.ts';
+import type { HostUpkeep, TargetFiles } from './port.ts';
+
+type UpkeepOptions = Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'clock'>;
+
+/** Deletes a target's releases, stages, pinned inputs and images. */
+export async function removeTargetBuilds(
+  { directories, key, clock }: UpkeepOptions,
+  { runner, linux }: Pick<Runtime, 'runner' | 'linux'>,
+  target: string,
+  { releases, inputs }: Pick<TargetFiles, 'releases' | 'inputs'>,
+): Promise<void> {
+  const { keyId } = key.record;
+  await removeBuilds({ target, directories, recorded: new Set(releases), keyId, inputs, runner, clock });
+  await linux?.containers.collectImages();
+}
 
 export function createUpkeep(
-  { directories, key, keyring, clock }: Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'clock'>,
-  { workload, attendant, lease, runner }: Runtime & SharedDrivers,
+  options: UpkeepOptions,
+  drivers: Pick<Runtime & SharedDrivers, 'workload' | 'attendant' | 'lease' | 'runner' | 'linux'>,
 ): HostUpkeep {
+  const { directories, key, keyring } = options;
+  const { workload, attendant, lease, linux } = drivers;
   return {
     redact: (_target, activation, text) => workload.redact(activation, text),
     async attended(target) {
@@ -23,17 +39,18 @@ export function createUpkeep(
         return { activation, state, inARow, reading: { good, said, status, body, tookMs, ageMs } };
       });
     },
-    async audit(_target, { plan, release, activation, sealedAtMs }, signal) {
+    async audit(_target, { plan, release, activation, sealedAtMs, skipsFiles }, signal) {
       const directory = releaseDirectory(directories.releases, release);
-      // The time is the daemon's, whose clock may be behind this one. The agent has one key for all its life.
-      const atMs = Math.max(sealedAtMs, Date.parse(key.record.notBefore));
-      const checks = await auditInThread({ directory, release, plan, keys: [key.record], sealedAtMs: atMs }, signal);
+      const files = { directory, release, plan, keys: [key.record], sealedAtMs };
+      const checks = skipsFiles ? [] : await auditInThread(files, signal);
       const program = plan.launch.becomes ?? plan.launch.program;
       const entry = program.kind === 'interpreter' ? join(directory, program.entry.artifact, program.entry.path) : null;
       const file = entry === null ? null : await stat(entry, { bigint: true }).catch(() => null);
       const joined = (await workload.joined?.(activation)) ?? [];
+      const served = (await linux?.workload.processOf(activation)) ?? 'gone';
       return {
         checks,
+        ...(served !== 'gone' && served.socket !== undefined && { socket: served.socket }),
         entryPlace: file && { device: String(file.dev), inode: String(file.ino) },
         companions: await Promise.all(
           joined.map(async (one) => ({ name: one.name, pid: one.pid, observed: await one.observe() })),
@@ -48,10 +65,13 @@ export function createUpkeep(
       await deleteState(state);
       return ok('erased');
     },
-    async removeFiles(target, { activations, releases, inputs }) {
-      await removeActivations(workload, directories.runtime, target, activations);
-      const { keyId } = key.record;
-      await removeBuilds({ target, directories, recorded: new Set(releases), keyId, inputs, runner, clock });
+    async removeFiles(target, files) {
+      await removeActivations(workload, directories.runtime, target, files.activations);
+      const cleared = await linux?.workload.clearManagers(target);
+      if (cleared?.ok === false) return cleared;
+      if (files.withDynamicUsers !== undefined) await linux?.workload.releaseUsers(target, files.withDynamicUsers);
+      await removeTargetBuilds(options, drivers, target, files);
+      await removeTree(grantFile(join(directories.state, 'migrations'), target));
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...caches]) await removeTree(path);
       await keyring.remove(target);

@@ -3,7 +3,7 @@ import { observedRuntimeSchema } from '@idunn/readiness';
 import { z } from 'zod';
 import { ofTarget as about, type CallRows } from './row.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
-import { count, done, evidence, list, name, object, outcome, plan, state, text } from './words.ts';
+import { count, done, evidence, launch, list, name, object, outcome, plan, state, text } from './words.ts';
 
 const ms = z.number();
 const log = { activation: name, process: name };
@@ -39,10 +39,14 @@ export const upkeep: CallRows<UpkeepPort> = {
     about,
   },
   audit: {
-    args: z.tuple([name, object({ plan, release: digest, activation: name, sealedAtMs: ms })]),
+    args: z.tuple([
+      name,
+      object({ plan, release: digest, activation: name, sealedAtMs: ms, skipsFiles: z.literal(true).exactOptional() }),
+    ]),
     answer: object({
       checks: list(object({ check: text, verdict: z.enum(['ok', 'differs', 'unknown']), detail: text })),
       entryPlace: object({ device: text, inode: text }).nullable(),
+      socket: text.exactOptional(),
       companions: list(object({ name, pid: count, observed })),
     }),
     about,
@@ -58,7 +62,15 @@ export const upkeep: CallRows<UpkeepPort> = {
     turn: 'holds',
   },
   removeFiles: {
-    args: z.tuple([name, object({ activations: list(name), releases: list(digest), inputs: list(digest) })]),
+    args: z.tuple([
+      name,
+      object({
+        activations: list(name),
+        releases: list(digest),
+        inputs: list(digest),
+        withDynamicUsers: launch.exactOptional(),
+      }),
+    ]),
     answer: done('erased'),
     about,
     turn: 'holds',
