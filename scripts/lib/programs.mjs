@@ -32,6 +32,7 @@ export const AGENT_PROGRAMS = [
   'attendant/rehearser',
   'drivers/build/bubblewrap/egress/forwarder',
   'drivers/state/copy/copier',
+  'drivers/runtime/process/exec/keeper',
   'drivers/runtime/process/gate/launcher',
   'drivers/state/sqlite-lease/worker',
   'release/audit/thread',

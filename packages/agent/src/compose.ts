@@ -20,7 +20,13 @@ interface Standing {
 }
 
 /** What the machine's owner finds in the agent's log. */
-const LOGGED: ReadonlySet<string> = new Set(['release.seal', 'workload.start', 'workload.stop', 'upkeep.removeState']);
+const LOGGED: ReadonlySet<string> = new Set([
+  'release.seal',
+  'workload.start',
+  'workload.stop',
+  'upkeep.removeState',
+  'exec.start',
+]);
 
 /** Leaves out a line that repeats the one before it. */
 function onChange(log: Standing['log']): Standing['log'] {

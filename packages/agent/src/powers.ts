@@ -15,7 +15,9 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
 ];
 
 /** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
-const BY_CALL: Readonly<Record<string, AgentPower>> = {};
+const BY_CALL: Readonly<Record<string, AgentPower>> = {
+  exec: 'exec',
+};
 
 export const powersOfPlan = (asked: Asked): AgentPower[] =>
   BY_PLAN.flatMap(([power, isNeeded]) => (isNeeded(asked) ? [power] : []));

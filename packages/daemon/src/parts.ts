@@ -217,9 +217,9 @@ export function apiParts(
       ids: machine.ids,
     }),
     execs: createExecService({
-      book: new ExecRegistry(store, machine.clock),
+      registry: new ExecRegistry(store, machine.clock),
       ids: machine.ids,
-      workload: drivers.workload,
+      hosts: drivers.hosts,
       engine,
       admitted: (target) => admittedDossier(store, target),
       whyNot: async (plan) => whyMachineRefuses(context, plan, 'exec') ?? engine.whyStateGone(plan.target, plan.state),

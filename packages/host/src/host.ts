@@ -3,6 +3,7 @@ import type { AttendantDriver, ChannelDriver, LogReader, Separation, SqliteLease
 import type { Outcome } from '@idunn/kernel';
 import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
 import type { HostDoctor } from './doctor/checks.ts';
+import type { ExecPort } from './exec/port.ts';
 import type { Runtime } from './runtime/port.ts';
 import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 
@@ -10,6 +11,8 @@ import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 export interface Host extends Omit<MachinePorts, 'route'> {
   readonly logs: LogReader;
   readonly upkeep: HostUpkeep;
+  /** Absent on Windows, and on an older agent. */
+  readonly exec?: ExecPort;
 }
 
 /** The host of the machine that this process runs on. */
@@ -25,6 +28,8 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly teardown: Teardown;
   /** For features that exist only on the daemon's machine, such as adoption and regions. Others use `Host`. */
   readonly drivers: R & SharedDrivers;
+  /** Ends what is left of a command of an earlier daemon. An agent ends its commands when it loses the daemon. */
+  readonly clearExec: (run: string, activation: string) => Promise<void>;
   /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
   readonly beginAttending: () => void;
   /** Closes connections and files. Programs and helpers keep running. */

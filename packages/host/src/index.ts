@@ -1,3 +1,4 @@
+export type * from './exec/port.ts';
 export type * from './host.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';

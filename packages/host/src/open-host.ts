@@ -54,6 +54,8 @@ export async function openHost<R extends Runtime>(
     ...(tools && { contracts: tools.contracts }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: createUpkeep(options, drivers),
+    ...(runtime.linux && { exec: { start: runtime.linux.workload.startExec } }),
+    clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
     facts,
     doctor: createDoctor(attendant, linux),
     attendant,

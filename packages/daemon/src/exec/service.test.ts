@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { ExecEnd, RunningExec } from '@idunn/drivers';
+import type { ExecEnd, RunningExec } from '@idunn/host';
 import { type Batch, ok, openRecordStore, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Dossier } from '../verify/dossier.ts';
 import { EXEC_KINDS, keyOfExec } from './record.ts';
@@ -33,22 +33,26 @@ async function world(t: TestContext) {
       return result;
     };
     return createExecService({
-      book: new ExecRegistry({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
+      registry: new ExecRegistry({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
       ...more,
       ids: randomIds,
       engine: { target: async () => null },
       admitted: async () => DOSSIER,
       onFault: () => {},
-      workload: {
-        redact: async (_activation, text) => text,
-        clearExec: async (run) => void running.delete(run),
-        async startExec({ run }) {
-          const { promise, resolve } = Promise.withResolvers<ExecEnd>();
-          running.set(run, resolve);
-          ran.push(run);
-          const ended = promise.finally(() => running.delete(run));
-          return ok({ ended, ending: new Promise(() => {}) } as RunningExec);
-        },
+      hosts: {
+        local: { clearExec: async (run) => void running.delete(run) },
+        on: () => ({
+          upkeep: { redact: async (_target, _activation, text) => text },
+          exec: {
+            async start({ run }) {
+              const { promise, resolve } = Promise.withResolvers<ExecEnd>();
+              running.set(run, resolve);
+              ran.push(run);
+              const ended = promise.finally(() => running.delete(run));
+              return ok({ ended, ending: new Promise(() => {}) } as RunningExec);
+            },
+          },
+        }),
       },
     });
   };

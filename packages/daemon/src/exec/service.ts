@@ -1,8 +1,9 @@
 import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecRequest } from '@idunn/client';
-import type { ExecCause, ProcessDriver, RunningExec } from '@idunn/drivers';
+import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
 import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { OBSERVER_TARGET } from '../context.ts';
+import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from '../verify/dossier.ts';
 import type { ExecRegistry } from './registry.ts';
 
@@ -23,9 +24,12 @@ export interface ExecService {
 }
 
 export interface ExecDeps {
-  readonly book: ExecRegistry;
+  readonly registry: ExecRegistry;
   readonly ids: Ids;
-  readonly workload: Pick<ProcessDriver, 'startExec' | 'clearExec' | 'redact'>;
+  readonly hosts: {
+    on(machine: string): Pick<Host, 'exec'> & { readonly upkeep: Pick<Host['upkeep'], 'redact'> };
+    readonly local: Pick<LocalHost, 'clearExec'>;
+  };
   readonly engine: Pick<EngineApi, 'target'>;
   readonly admitted: (target: string) => Promise<Dossier | null>;
   readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
@@ -36,7 +40,7 @@ export interface ExecDeps {
 
 /** `idunn exec`: runs commands beside what is admitted, and records each. */
 export function createExecService(deps: ExecDeps): ExecService {
-  const { book, ids, workload, engine, admitted, permit, onFault } = deps;
+  const { registry, ids, hosts, engine, admitted, permit, onFault } = deps;
   let running = 0;
 
   async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
@@ -55,36 +59,38 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (away !== undefined) return refused(away);
     const { document, release } = dossier.body;
     const { activation } = document;
-    const { launch, state } = dossier.plan;
+    const { launch, state, machine } = dossier.plan;
+    const { exec, upkeep } = hosts.on(machine);
+    if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
-    const redact = (text: string): Promise<string> => workload.redact(activation, text);
+    const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
     // In one piece, so that the secrets are read once. No word holds a zero byte.
     const words = command.length === 0 ? [] : (await redact(command.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
     const permitted = permit?.(dossier.body.build);
     if (permitted?.ok === false) return permitted;
     const requires = permitted === undefined ? [] : [permitted.value];
-    await book.begin({ run, subject: target, activation }, who, { command: words, withLease }, requires);
+    await registry.begin({ run, subject: target, activation }, who, { command: words, withLease }, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal };
-    const started = await workload.startExec(asked).catch((fault: unknown) => {
+    const started = await exec.start(asked).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
     });
     if (!started.ok) {
-      await book.end(run, { outcome: 'refused', refusal: started.refusal.code });
+      await registry.end(run, { outcome: 'refused', refusal: started.refusal.code });
       return started;
     }
     // At once: the transaction that ends the command may be over before the command is.
     const why = started.value.ending.then((cause) => explain(target, cause));
     const ended = started.value.ended.then(async ({ exitCode, cause }) => {
-      await book.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);
+      await registry.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);
       return { exitCode, refusal: cause === null ? null : await why };
     });
     return ok({ ...started.value, run, activation, ended });
   }
 
   async function explain(target: string, cause: ExecCause): Promise<Refusal> {
-    const isAsked = cause !== 'caller-gone' && cause !== 'daemon-stopped';
+    const isAsked = cause === 'fenced' || cause === 'service-stopped' || cause === 'service-died';
     const tx = isAsked ? ((await engine.target(target).catch(() => null))?.transaction ?? null) : null;
     const by = tx === null || tx.kind === 'continuity' ? '' : ` (${tx.kind} by ${tx.actor}, ${tx.id})`;
     return refusal('exec-ended', `Idunn ended the command: ${because(target)[cause]}${by}.`, { detail: { cause } });
@@ -97,7 +103,7 @@ export function createExecService(deps: ExecDeps): ExecService {
       running += 1;
       let started: Outcome<ExecSession> | null = null;
       try {
-        started = await begin(request, by);
+        started = await begin(request, by).catch(asRefused);
         return started;
       } finally {
         if (started?.ok === true) void started.value.ended.then(leave, leave);
@@ -105,9 +111,9 @@ export function createExecService(deps: ExecDeps): ExecService {
       }
     },
     async recover() {
-      for (const { run, activation } of await book.open()) {
-        const cleared = workload.clearExec(run, activation);
-        await cleared.then(() => book.end(run, { outcome: 'daemon-died', exitCode: null })).catch(onFault);
+      for (const { run, activation } of await registry.open()) {
+        const cleared = hosts.local.clearExec(run, activation);
+        await cleared.then(() => registry.end(run, { outcome: 'daemon-died', exitCode: null })).catch(onFault);
       }
     },
   };
@@ -119,4 +125,5 @@ const because = (target: string): Readonly<Record<ExecCause, string>> => ({
   'service-died': `the process of ${target} that it ran beside has exited`,
   'caller-gone': 'its caller is gone',
   'daemon-stopped': 'the daemon is stopping',
+  'connection-lost': `the connection to the machine of ${target} was lost`,
 });

@@ -7,6 +7,7 @@ import type {
   RoutePort,
   WorkloadPort,
 } from '@idunn/authority';
+import type { ExecPort } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { UpkeepPort } from './upkeep-port.ts';
@@ -31,4 +32,5 @@ export interface AgentPorts {
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;
   readonly upkeep: UpkeepPort;
+  readonly exec?: ExecPort;
 }

@@ -1,22 +1,26 @@
 import { refusalSchema } from '@idunn/authority';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
+import { type CarriedExec, execRows } from './exec-calls.ts';
 import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { migration, restore } from './state-calls.ts';
+import { type StreamCalls, streamRows } from './streams.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
 /** The ports as they travel: every method is one call. */
-export interface CarriedPorts extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route'>> {
+export interface CarriedPorts
+  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
   readonly route: CarriedRoute;
-  readonly agent: {
+  readonly exec: CarriedExec;
+  readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */
     part(id: string, index: number): Promise<string | null>;
@@ -26,6 +30,7 @@ export interface CarriedPorts extends Required<Omit<AgentPorts, 'release' | 'wor
 }
 
 const agent: CallRows<CarriedPorts['agent']> = {
+  ...streamRows,
   roundTrip: { args: z.tuple([]), answer: nothing, about: () => ({}) },
   part: { args: z.tuple([text, count]), answer: text.nullable(), about: () => ({}), bulk: true },
   hangUp: { args: z.tuple([list(count)]), answer: nothing, about: () => ({}) },
@@ -42,6 +47,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   migration,
   restore,
   upkeep,
+  exec: execRows,
   agent,
 };
 
@@ -69,7 +75,7 @@ export const replySchema = z.union([
 const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
 /** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
-export const OPTIONAL_PORTS = ['jobs', 'migration', 'restore'] as const;
+export const OPTIONAL_PORTS = ['exec', 'jobs', 'migration', 'restore'] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */
 export function unreadBy(reads: readonly string[]): readonly string[] {

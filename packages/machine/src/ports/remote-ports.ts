@@ -14,8 +14,10 @@ import type { Caller } from '../connection.ts';
 import type { AgentPorts, AgentReleasePort } from './agent-ports.ts';
 import { OPTIONAL_PORTS } from './calls.ts';
 import { type AgentEvent, agentEventSchema } from './events.ts';
+import { remoteExec } from './exec-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
+import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
 
 export interface RemoteOptions {
@@ -197,8 +199,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
       relay?.reset();
     },
   };
+  const streams = remoteStreams(agent, machine);
+  const streamed: Partial<AgentPorts> = { exec: remoteExec(stub('exec'), streams) };
   for (const port of OPTIONAL_PORTS) {
-    const calls = stub(port);
+    const calls = streamed[port] ?? stub(port);
     const get = () => (caller.greeting()?.reads.some((method) => method.startsWith(`${port}.`)) ? calls : undefined);
     Object.defineProperty(ports, port, { enumerable: true, get });
   }

@@ -4,12 +4,14 @@ import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
 import { CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
 import type { AgentEvent } from './events.ts';
+import { serveExec } from './exec-calls.ts';
 import { createSharedWork, createTurns } from './order.ts';
 import { batchProgress } from './progress.ts';
 import { createRelayInlet } from './relay.ts';
 import { COLLECT_LIMIT } from './release-calls.ts';
 import { createReporter } from './reporter.ts';
 import type { CallSubject } from './row.ts';
+import { serveStreams } from './streams.ts';
 import { readStrictly } from './words.ts';
 
 export interface ServeOptions {
@@ -43,6 +45,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   const [inTurn, shared, reads] = [createTurns(), createSharedWork(), new Set(readsOf(ports))];
   const long = new Map<string, Buffer>();
   let longAnswers = 0;
+  const streams = serveStreams(options.clock);
 
   /** The calls that are more than the port's method of the same name. */
   const own: { readonly [Port in keyof CarriedPorts]?: Partial<CarriedPorts[Port]> } = {
@@ -71,7 +74,9 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
         return opened;
       },
     },
+    ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
     agent: {
+      ...streams.calls,
       roundTrip: async () => undefined,
       async part(id, index) {
         const bytes = long.get(id);
@@ -109,6 +114,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   function detached(): void {
     send = null;
     reporter.reset(false);
+    streams.reset(false);
   }
 
   return {
@@ -123,6 +129,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     attached(welcome, toHub) {
       send = toHub;
       reporter.reset(true);
+      streams.reset(true);
       relay.hangUp();
       options.welcomed?.(welcome);
     },

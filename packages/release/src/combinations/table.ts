@@ -73,7 +73,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     contracts: OWN_MACHINE,
     keys: 'The agent creates the signer of each of its targets itself.',
     // Streams
-    exec: 'Log in to that machine, and run the command there.',
     prebuilt: FROM_ORIGIN,
     push: FROM_ORIGIN,
     builders: FROM_ORIGIN,

@@ -20,7 +20,13 @@ export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
 }
 
 /** Why Idunn ended a command: its activation lost the lease, was stopped or died, or nobody listens any more. */
-export type ExecCause = 'fenced' | 'service-stopped' | 'service-died' | 'caller-gone' | 'daemon-stopped';
+export type ExecCause =
+  | 'fenced'
+  | 'service-stopped'
+  | 'service-died'
+  | 'caller-gone'
+  | 'daemon-stopped'
+  | 'connection-lost';
 
 export interface ExecEnd {
   /** As a shell reports it: 128 and the number of a signal. `null` if nobody was told. */
