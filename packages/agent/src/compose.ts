@@ -19,7 +19,7 @@ interface Standing {
   readonly log: (part: string, text: string) => void;
 }
 
-/** What the machine's owner finds in the agent's log. */
+/** The calls that are written to the agent's log for the machine's owner. */
 const LOGGED: ReadonlySet<string> = new Set([
   'release.seal',
   'workload.start',
@@ -49,9 +49,9 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const presence = system.socketPath(directories.runtime, 'presence');
   let welcome: Welcome | null = null;
 
-  // An agent that died during a fetch left its key.
+  // Remove any deploy key left by an agent that crashed during a fetch.
   await removeTree(deployKeysIn(home));
-  // The channels know a target's signers once they were loaded.
+  // Load each target's signers now, because the channels know only loaded signers.
   for (const { name, purpose } of (await keyring.list()).keys) {
     if (purpose === 'service-signer' && !name.includes('~')) await keyring.signer(name);
   }
@@ -145,7 +145,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     callee,
     presence,
     capabilities: workload.capabilities,
-    /** The programs run on, and the attendant with them. The log names them, for an owner who must end them. */
+    /** The programs and their attendant keep running. The log lists the programs, in case the owner must end them. */
     async close(): Promise<void> {
       callee.close();
       const left = await runningLaunches(workload);
@@ -180,7 +180,7 @@ async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Pro
   }
 }
 
-/** `null`: it cannot be told (I10). */
+/** Returns `null` if the running launches cannot be determined (I10). */
 async function runningLaunches(workload: WiredWorkload) {
   const launched = await workload.launched?.();
   if (launched?.kind !== 'seen') return null;

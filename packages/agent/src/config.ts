@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AgentFile, parseAgentFile } from '@idunn/release';
 
-/** agent.toml as it is now. */
+/** The current contents of agent.toml. */
 export interface AgentConfig {
   readonly file: string;
   /**
-   * Reads the file, and parses it if it has changed. While it has a `fault`, `granted` is its last valid form: a typing
-   * mistake must not keep a program from its restart (I9).
+   * Reads the file, and parses it if it has changed. While there is a `fault`, `granted` is the last valid version, so
+   * that a typo cannot block a restart (I9).
    */
   read(): { readonly granted: AgentFile; readonly fault: Refusal | null };
 }

@@ -12,7 +12,7 @@ const bad = (check: string, detail: string, remedy: string): AgentCheck => ({ ch
 const judged = <T>(check: string, outcome: Outcome<T>, detail: (value: T) => string): AgentCheck =>
   outcome.ok ? good(check, detail(outcome.value)) : bad(check, outcome.refusal.reason, outcome.refusal.remedy);
 
-/** Looks, and changes nothing. */
+/** Runs the `doctor` checks. Changes nothing. */
 export async function examine(home: AgentHome): Promise<readonly AgentCheck[]> {
   const { config, system } = home;
   const { targets, programs, replaces } = config.read().granted;
@@ -42,7 +42,7 @@ async function connection(home: AgentHome, enrolment: AgentEnrolment): Promise<r
   const [running, url] = [await askAgent(home, 'status'), urlOf(home, enrolment)];
   const who = `version ${running?.version}, process ${running?.pid}`;
   if (running?.attached === true) return [good('agent', `${who}, attached to ${url}`)];
-  // Nothing is said on this connection, so it takes no agent's place.
+  // This connection sends no message, so it does not displace a running agent.
   const dialled = await (await dialerOf(home, url))(AbortSignal.timeout(DIAL_MS));
   if (dialled.ok) dialled.value.close();
   return [

@@ -15,7 +15,7 @@ import {
 import type { AgentHome } from './home.ts';
 import { powersOfPlan } from './powers.ts';
 
-/** What a call asks of this machine. */
+/** The grants that a call needs on this machine. */
 export interface AgentNeeds {
   readonly target?: string | undefined;
   readonly powers?: readonly AgentPower[];
@@ -32,7 +32,7 @@ interface Asked {
   readonly runners?: Plan['runners'];
 }
 
-/** What a release holds is not among the programs: the grant of its target covers it. */
+/** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state, health, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
@@ -57,7 +57,7 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
 
 const leaves = (state: StateContract) => (store: string) => !holds(state.root, store);
 
-/** One reading of agent.toml, held against needs. */
+/** A snapshot of agent.toml, for checking a call's needs. */
 export class Grants {
   readonly #home: Pick<AgentHome, 'config' | 'directory' | 'directories'>;
   readonly #granted: AgentFile;
@@ -81,7 +81,7 @@ export class Grants {
     return isAbsolute(path) && this.#ownIn(real) === undefined && places.some((place) => holds(realOf(place), real));
   }
 
-  /** Names every line that agent.toml lacks; `null` where it grants all. */
+  /** Returns a refusal that lists every line missing from agent.toml, or `null` if everything is granted. */
   whyNot(machine: string, needs: AgentNeeds): Refusal | null {
     const { file } = this.#home.config;
     const targets = needs.target === undefined || this.hasTarget(needs.target) ? [] : [needs.target];
@@ -113,7 +113,7 @@ export class Grants {
     });
   }
 
-  /** The agent's own directory that a path lies in or holds. */
+  /** The agent directory that contains the path or is contained in it, if any. */
   #ownIn(real: string): string | undefined {
     return Object.values(this.#home.directories).find((own) => holds(realOf(own), real) || holds(real, realOf(own)));
   }
@@ -137,7 +137,7 @@ export function holds(outer: string, inner: string): boolean {
   return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
 }
 
-/** With the links followed in the part that exists. */
+/** Resolves symlinks in the part of the path that exists. */
 function realOf(path: string): string {
   try {
     return realpathSync.native(path);

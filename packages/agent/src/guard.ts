@@ -8,16 +8,18 @@ import { powersOfCall } from './powers.ts';
 export interface GuardContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
   readonly system: Pick<AgentHome['system'], 'checkReplaced'>;
   readonly machine: string;
-  /** Whether the target has a signer here, and so was granted once. */
+  /** True if the target has a signer on this machine, which means that it was granted at some time. */
   readonly wasGranted: (target: string) => boolean;
 }
 
-/** They read or clear only the agent's own records. The engine asks them of any target that is bound here. */
+/**
+ * Methods that only read or clear the agent's own records. The engine calls them for any target bound to this machine.
+ */
 const OWN_RECORDS = /^workload\.(?:find|running|isParentGone|retire)$|^upkeep\.(?:logs|attended|removeFiles)$/;
 
 /**
- * Runs before every call. Whatever builds or starts needs today's grants. What was granted once can still be watched
- * and stopped: without that, nobody could end it.
+ * Authorizes every call. A call that builds or starts something needs the current grants. A target that was once
+ * granted can still be watched and stopped, or else nobody could end it.
  */
 export function createGuard(
   context: GuardContext,
@@ -40,7 +42,7 @@ export function createGuard(
   };
 }
 
-/** Looks only at what agent.toml grants, and makes the signer of a granted target. */
+/** Inspects only what agent.toml grants, and creates the signer of a granted target. */
 export function guardedHost(
   context: GuardContext,
   host: HostPort,
@@ -50,7 +52,7 @@ export function guardedHost(
     async look(asked) {
       const grants = new Grants(context);
       const { target, disk } = asked;
-      // Without a state, `disk` is the daemon's own directory of releases.
+      // For a stateless target, `disk` is the daemon's own releases directory.
       const root = disk !== undefined && asked.sandbox === true ? [disk] : [];
       const programs = [...asked.interpreters, ...asked.programs];
       const paths = [...root, ...asked.secrets, ...asked.mounts, ...(asked.devices ?? []), ...(asked.givenRoots ?? [])];
@@ -60,7 +62,8 @@ export function guardedHost(
         return { ...nothing, signer: unknown(ungranted.reason), ungranted };
       }
       await admit(target);
-      // The roots of other targets are asked too. One that is not granted holds no state here, and cannot overlap.
+      // The daemon also asks about other targets' state roots. An ungranted root holds no state here, so it cannot
+      // overlap.
       const directories = asked.directories.filter((path) => grants.hasPath(path));
       const apart = asked.directories.map((path) => [path, { kind: 'seen', value: [path] }] as const);
       const facts = await host.look({

@@ -17,7 +17,7 @@ import { z } from 'zod';
 import { type AgentConfig, openConfig } from './config.ts';
 import type { AgentEnvironment, AgentSystem } from './system.ts';
 
-/** The edges that the program brings. */
+/** The dependencies that the entry point injects. */
 export interface AgentEdges {
   readonly version: string;
   readonly system: AgentSystem;
@@ -27,15 +27,15 @@ export interface AgentEdges {
   readonly ids: Ids;
 }
 
-/** What every command of the agent stands on. */
+/** The context shared by all agent commands. */
 export interface AgentHome extends AgentEdges {
   readonly config: AgentConfig;
-  /** As agent.toml named it at the start. */
+  /** The directory that agent.toml named at startup. */
   readonly directory: string;
   readonly directories: Directories;
 }
 
-/** Makes nothing. */
+/** Creates no files or directories. */
 export function openHome(file: string, edges: AgentEdges): Outcome<AgentHome> {
   const config = openConfig(file);
   if (!config.ok) return config;
@@ -56,7 +56,7 @@ const enrolmentSchema = z.strictObject({
   fleet: z.string(),
   machine: z.string(),
   hubKey: z.string(),
-  /** The hub has said that the machine was removed. */
+  /** Set once the hub has reported that the machine was removed. */
   removed: z.literal(true).optional(),
 });
 export type AgentEnrolment = z.infer<typeof enrolmentSchema>;
@@ -79,5 +79,5 @@ export async function writeEnrolment(home: AgentHome, enrolment: AgentEnrolment)
   return written.kind === 'failed' ? refused(refusal('files-unusable', written.because)) : ok(enrolment);
 }
 
-/** No id of a fleet has a dot, so a daemon on the same system shares no unit or control group with an agent. */
+/** Fleet ids contain no dot, so an agent never shares a unit or control group with a daemon on the same system. */
 export const nameOf = ({ fleet, machine }: AgentEnrolment): string => `${fleet}.${machine}`;

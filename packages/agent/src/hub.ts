@@ -6,7 +6,7 @@ import { type DialHub, dialHub, type Greeting, joinHub } from '@idunn/machine';
 import { type AgentEnrolment, type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 
 const CARDS_LIMIT = 32;
-/** A machine that has only joined runs nothing. Each session tells what its drivers can do. */
+/** A machine that has only joined runs nothing yet. Each later session reports the drivers' capabilities. */
 const NOTHING_YET = {
   reads: [],
   capabilities: { provesAllProcessesGone: false, canGate: false, survivesReboot: true },
@@ -27,7 +27,10 @@ export async function dialerOf({ config }: AgentHome, url: string): Promise<Dial
 
 export const urlOf = ({ config }: AgentHome, { url }: AgentEnrolment): string => config.read().granted.hub.url ?? url;
 
-/** The key is on disk before the hub hears of it, and it stays: what runs here was started under it. */
+/**
+ * Writes the key to disk before sending it to the hub. The key is never replaced, because running programs were started
+ * under it.
+ */
 export async function joinFleet(
   home: AgentHome,
   { url, code, again }: { readonly url: string; readonly code: string; readonly again: boolean },

@@ -9,7 +9,7 @@ import type { Directories } from '@idunn/release';
 import type { AgentCheck, AgentEnvironment, AgentSystem } from './system.ts';
 import { userUnits } from './units.ts';
 
-/** A socket's path has 107 bytes, and that of an activation's socket is this much longer than the runtime directory. */
+/** A socket path is limited to 107 bytes. An activation's socket path is 32 bytes longer than the runtime directory. */
 const RUNTIME_LIMIT_BYTES = 107 - 32;
 
 export function linuxSystem(environment: AgentEnvironment): AgentSystem {
@@ -41,7 +41,8 @@ async function prepare(directories: Directories): Promise<Outcome<unknown>> {
     const remedy = `In agent.toml, name a directory whose path is ${over} bytes shorter.`;
     return refused(refusal('socket-path-too-long', `The path ${top} is too long for the sockets in it.`, { remedy }));
   }
-  // Checked before, so that nothing is made through another user's link, and after: in /tmp anybody may come first.
+  // Check before creating, so that nothing is created through another user's symlink. Check again afterwards, because
+  // in /tmp another user may create the path first.
   let untrusted = await new PathTrust(uid).checkAll(paths);
   if (untrusted === null) {
     await mkdir(top, { recursive: true, mode: 0o755 });
@@ -52,7 +53,7 @@ async function prepare(directories: Directories): Promise<Outcome<unknown>> {
     const remedy = `Name another directory in agent.toml, or ${untrusted.mend}`;
     return refused(refusal('fleet-untrusted', `${top} is not used: ${untrusted.because}.`, { remedy }));
   }
-  // Programs with users of their own pass through to what they run.
+  // Programs that run as other users must traverse these directories to reach their files.
   if (uid === 0) for (const path of [directories.runtime, directories.releases]) await chmod(path, 0o711);
   return ok(null);
 }

@@ -3,15 +3,15 @@ import { type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/
 import { LOG_PAGE_BYTES, type LogPage, type LogReading, type UpkeepPort } from '@idunn/machine';
 
 const READINGS_LIMIT = 32;
-/** A page goes out when the next line has not come after this. */
+/** A page is sent if no further line arrives within this time. */
 const GATHER_MS = 20;
-/** A quiet log gives an empty page after this, so that a reader which has gone is noticed. */
+/** An idle log returns an empty page after this time, so that a disconnected reader is noticed. */
 const QUIET_MS = 20_000;
 const UNASKED_MS = 120_000;
-/** What a line costs beside its text. */
+/** Size overhead per line, in addition to its text. */
 const LINE_BYTES = 160;
 
-/** One reading of logs, cut into pages. The last page is kept, because its answer may be lost. */
+/** One log read, split into pages. Keeps the last page, because its reply may be lost. */
 class Reading {
   readonly #stop = new AbortController();
   readonly #lines: AsyncIterator<TimedLine | 'end'>;
@@ -56,7 +56,7 @@ export function logPages(reader: LogReader, timers: Timers): UpkeepPort['logPage
   return async (target, asked, number, signal) => {
     const id = `${target} ${asked.id}`;
     if (!readings.has(id) && number === 0) {
-      // The one that was asked for longest ago makes room. Mostly its reader has gone.
+      // Evict the least recently used read. Its reader has usually gone.
       const [oldest] = readings.size < READINGS_LIMIT ? [] : readings;
       oldest?.[1].close();
       readings.delete(oldest?.[0] ?? '');
@@ -76,7 +76,7 @@ export function logPages(reader: LogReader, timers: Timers): UpkeepPort['logPage
     try {
       const filled = await page;
       if (!readings.has(id)) return not(`The agent has ended this reading of the logs of ${target}.`);
-      // The connection keeps an answer until it has arrived.
+      // Safe to close now, because the connection keeps each reply until it is delivered.
       if (filled.isLast) close();
       return ok(filled);
     } finally {

@@ -9,14 +9,14 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
   version: string;
 };
 
-// Whatever the umask was: nothing that the agent or its programs make can be written by others.
+// Tighten the inherited umask, so that other users cannot write to files of the agent or its programs.
 process.umask(process.umask(0o077) | 0o022);
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 process.on('SIGHUP', () => undefined);
 
 const folder = resolve(process.argv[1] ?? '.');
 
-/** Even the clock needs koffi there. */
+/** Checks for koffi first, because on Windows even the clock needs it. */
 async function windows(): Promise<AgentSystem> {
   const { lacksKoffi, windowsSystem } = await import('./windows.ts');
   const lack = lacksKoffi(folder);

@@ -5,8 +5,8 @@ type Listening = ReturnType<typeof listenPrivately>;
 const RETRY_MS = 100;
 
 /**
- * Listens now, or else as soon as the name is free. Windows keeps a pipe's name while a client of the last server holds
- * its end. A program that hangs does so until it is ended, and only an agent that runs can end it (I9).
+ * Listens now, or as soon as the name is free. Windows keeps a pipe's name while a client of the previous server holds
+ * it open. A hung program does so until it is ended, and only a running agent can end it (I9).
  */
 export async function listenOnceFree(listen: () => Listening, timers: Timers, waits: () => void): Listening {
   const attempt = () =>

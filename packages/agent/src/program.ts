@@ -10,7 +10,7 @@ import { askAgent, attachesSoon } from './seat.ts';
 import { DISMISSED } from './system.ts';
 
 export interface AgentConsole {
-  /** What `node` was given: the folder to copy. */
+  /** The agent's folder, as passed to `node`. This is the folder that users copy. */
   readonly folder: string;
   readonly out: (line: string) => void;
   readonly err: (line: string) => void;
@@ -139,7 +139,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
   return program;
 }
 
-/** A file that the system does not let us use is a refusal. Other faults are ours, and show their trace. */
+/** Converts a system call error into a refusal. Any other error is our bug, and is rethrown with its stack trace. */
 function systemFault(error: unknown): Outcome<never> {
   if (error instanceof Error && 'syscall' in error) return refused(refusal('files-unusable', error.message));
   throw error;

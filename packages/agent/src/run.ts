@@ -10,10 +10,10 @@ import { listenOnceFree } from './once-free.ts';
 import { takeSeat } from './seat.ts';
 
 const LOG_BOUNDS = { maxBytes: 4 * 2 ** 20, linesPerSecond: 200 };
-/** The next agent goes on from the files, as after a crash, so nothing is waited for longer. */
+/** Maximum wait for shutdown. The next agent resumes from the files, as after a crash. */
 const CLOSE_MS = 2_000;
 
-/** A refusal: the hub has ended this agent. */
+/** A refusal means that the hub ended this agent. */
 export type AgentEnd = 'stopped' | 'replaced' | Refusal;
 
 /** Serves the hub until `stopped` resolves, another agent takes the directory, or the hub ends it. */
@@ -23,7 +23,7 @@ export async function runAgent(
   say: (line: string) => void,
 ): Promise<Outcome<AgentEnd>> {
   const { directories, version, clock, timers, ids } = home;
-  // Whatever can refuse comes before the running agent is asked to leave.
+  // Run every step that can fail before asking the running agent to exit.
   const enrolled = await readEnrolment(home);
   if (!enrolled.ok) return enrolled;
   const enrolment = enrolled.value;

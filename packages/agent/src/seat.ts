@@ -12,10 +12,10 @@ export type AgentStatus = z.infer<typeof statusSchema>;
 const ANSWER_MS = 1_000;
 const LOOK_MS = 25;
 const ATTACH_MS = 10_000;
-/** An agent that was asked to leave has ended within this. */
+/** Maximum wait for an agent to exit after it was asked to. */
 const LEAVE_MS = 15_000;
 
-/** What the agent that runs in this directory says of itself; `null` where none answers. */
+/** Sends a request to the agent that runs in this directory. Returns its status, or `null` if none replies. */
 export async function askAgent(context: AgentHome, request: 'status' | 'leave'): Promise<AgentStatus | null> {
   const socket = connect(context.system.socketPath(context.directories.runtime, 'agent'));
   const answer = new Promise<unknown>((resolve) => {
@@ -28,7 +28,7 @@ export async function askAgent(context: AgentHome, request: 'status' | 'leave'):
   return parsed.data ?? null;
 }
 
-/** Whether an agent other than `before` is attached to the hub soon. */
+/** True if an agent other than `before` attaches to the hub within `ATTACH_MS`. */
 export async function attachesSoon(context: AgentHome, before: AgentStatus | null): Promise<boolean> {
   for (const untilMs = context.clock.monotonicMs() + ATTACH_MS; context.clock.monotonicMs() < untilMs; ) {
     const now = await askAgent(context, 'status');
@@ -38,12 +38,12 @@ export async function attachesSoon(context: AgentHome, before: AgentStatus | nul
   return false;
 }
 
-/** A lock that nothing refers to would be collected, and lifted. */
+/** Keeps the locks referenced. Garbage collection would otherwise release them. */
 const held: unknown[] = [];
 
 /**
- * One agent for each directory: the one that holds the lock is asked to leave. Only the end of its process lifts the
- * lock, so no call of the old agent is at work beside the new one.
+ * Ensures one agent per directory, by asking the lock's holder to exit. Only process exit releases the lock, so no call
+ * of the old agent overlaps with the new one.
  */
 export async function takeSeat(
   context: AgentHome,
@@ -65,7 +65,7 @@ export async function takeSeat(
       held.push(lock);
       return ok('seated');
     }
-    // A stalled agent would read the request after this one has given up, and then none would run.
+    // Send `leave` only to a responsive agent. A stalled one could read it after we gave up, leaving no agent running.
     if ((await askAgent(context, 'status')) !== null) await askAgent(context, 'leave');
     await pause(context.timers, LOOK_MS);
   }

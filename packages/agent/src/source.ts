@@ -6,7 +6,10 @@ import type { AgentHome } from './home.ts';
 
 const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;
 
-/** Fetches exactly the frozen commit with this machine's own access, and stages it only if it has the plan's recipe. */
+/**
+ * Fetches exactly the frozen commit with this machine's own credentials, and stages it only if its recipe matches the
+ * plan.
+ */
 export function frozenSource(home: AgentHome, machine: string, secrets: SecretSources): SourcePort {
   const { config, directories, system, clock } = home;
   const git = createGitSource({
@@ -32,7 +35,7 @@ export function frozenSource(home: AgentHome, machine: string, secrets: SecretSo
     },
   });
 
-  /** The driver's words are about a binding, and about the daemon's machine. */
+  /** Rewords the driver's refusals for the agent. They refer to a binding and to the daemon's machine. */
   function here<T>(outcome: Outcome<T>, origin: string): Outcome<T> {
     if (outcome.ok) return outcome;
     const { code, reason, remedy } = outcome.refusal;

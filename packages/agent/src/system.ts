@@ -6,21 +6,21 @@ import type { Directories } from '@idunn/release';
 /** All that differs between Linux and Windows. */
 export interface AgentSystem {
   readonly platform: Greeting['platform'];
-  /** For people: `Windows 10.0.26100`. */
+  /** A display name, such as `Windows 10.0.26100`. */
   describe(): string;
   /** Where a local server of this agent listens. `runtime` tells the agents of one machine apart. */
   socketPath(runtime: string, name: 'agent' | 'attendant' | 'presence'): string;
-  /** Makes the directories that are missing. Refused where they cannot be used, or another user could change them. */
+  /** Creates the missing directories. Refuses if they are unusable, or if another user could modify them. */
   prepare(directories: Directories): Promise<Outcome<unknown>>;
   /** The absolute path of a program in PATH. */
   findProgram(name: string): string | null;
   drivers(context: RuntimeContext): Promise<Runtime>;
-  /** Makes the system start the agent at boot or logon, and starts it. Answers lines for the owner. */
+  /** Registers the agent to start at boot or logon, and starts it. Returns lines to show to the owner. */
   install(start: AgentStart): Promise<Outcome<readonly string[]>>;
   uninstall(name: string): Promise<Outcome<readonly string[]>>;
   /** Refused as `replaced-still-starts` unless each of these units or tasks is seen to be off. */
   checkReplaced(names: readonly string[]): Promise<Outcome<unknown>>;
-  /** What `doctor` says of this system. `name` is `null` before the machine has joined. */
+  /** The `doctor` checks for this system. `name` is `null` before the machine has joined. */
   checks(name: string | null): Promise<readonly AgentCheck[]>;
 }
 
@@ -39,7 +39,7 @@ export interface AgentCheck {
   readonly remedy?: string;
 }
 
-/** What `linuxSystem` and `windowsSystem` are given. */
+/** The environment variables passed to `linuxSystem` and `windowsSystem`. */
 export type AgentEnvironment = Readonly<Record<string, string | undefined>>;
 
 /** The exit status of an agent that was replaced or removed. Whatever starts the agent must not start it again then. */

@@ -97,7 +97,7 @@ export function userUnits(
       for (const name of names) {
         const state = await stateOf(name);
         if (state.ok && !state.value.enabled && !state.value.active) continue;
-        // What cannot be read may be on (I10).
+        // A unit whose state cannot be read may be enabled (I10).
         const how = state.ok
           ? `is ${state.value.active ? 'active' : 'enabled'}.`
           : `cannot be read: ${state.refusal.reason}`;

@@ -78,7 +78,7 @@ export function windowsSystem(environment: AgentEnvironment): AgentSystem {
 const TRAPPED = 'whatever started this agent holds it in a job object; the programs end when that job is closed';
 const INSTALL = 'Run the agent’s install command.';
 
-/** What is made in the directory inherits its access list. */
+/** Files created in a directory inherit its access control list. */
 async function prepare(directories: Directories): Promise<Outcome<unknown>> {
   const [top, paths] = [dirname(directories.runtime), Object.values(directories)];
   if ((await mkdir(top, { recursive: true })) !== undefined) makePrivate(top);

@@ -22,7 +22,8 @@ export async function admitDrivers(
   }
   const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
     usesOf(context, linux, of.launch?.manager?.driver, of.route, runners);
-  // The machine has a driver that serves the target. While it is away, the deployment waits for it.
+  // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
+  // deployment waits.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {
     const tried = inUse.has(driver) ? undefined : await trial();

@@ -5,7 +5,7 @@ import type { ApiParts } from './api/parts.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 
-/** Release authorizations as the API speaks of them, over the book and the bindings as they stand now. */
+/** The API handlers for release authorizations, backed by the authorization store and the current bindings. */
 export function authorizationParts(
   context: DaemonContext,
   book: AuthorizationStore,
@@ -52,7 +52,7 @@ export function authorizationParts(
   };
 }
 
-/** The authorizers of all bindings, beside the keys that the fleet holds itself. */
+/** The authorizer keys of all bindings, listed in addition to the fleet's own keys. */
 export const authorizerKeys = ({ fleet }: DaemonContext): Keys['keys'] =>
   [...fleet.last.fleet.bindings.entries()].flatMap(([target, bound]) =>
     authorizersOf(bound).map((key, index) => ({

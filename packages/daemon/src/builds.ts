@@ -9,7 +9,7 @@ import { admitBindings } from './fleet/admit-bindings.ts';
 import { whyMachineRefuses } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
-/** Builds as the API speaks of them: what is sealed here, and what goes to other fleets or comes from them. */
+/** The API handlers for builds: those sealed here, and those exported to or imported from other fleets. */
 export function buildParts(
   context: DaemonContext,
   shelf: BuildShelf,

@@ -21,7 +21,7 @@ import { MACHINE } from './machine.ts';
 
 const draft = z.strictObject({ file: z.string(), text: z.string() });
 const request = z.strictObject({
-  /** The fleet's directory, and its fleet.toml where it is not written yet. */
+  /** The fleet's directory, and the text of its fleet.toml if that file is not written yet. */
   fleet: z.strictObject({ directory: z.string(), text: z.string().nullable() }),
   recipe: draft,
   binding: draft,
@@ -29,7 +29,7 @@ const request = z.strictObject({
 
 const account: DirectoryOwner = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
 
-/** A missing `[acme]` is no fault of the drafts, and must not hide what else is to be said of them. */
+/** A placeholder, because a missing `[acme]` is not an error in the drafts and must not hide their other findings. */
 const ANY_AUTHORITY = { directory: '', contact: null, caFile: null };
 
 async function check(): Promise<DraftAnswer & { readonly lacksAuthority?: boolean }> {

@@ -55,7 +55,7 @@ import { admittedOf } from './verify/dossier.ts';
 export interface Daemon {
   /** Resumes unfinished transactions, starts the observer, and listens on the operator's socket. */
   start(): Promise<Outcome<'serving'>>;
-  /** Stops answering and deciding. Router, observer and workloads run on. */
+  /** Stops serving and deciding. The router, the observer and the workloads keep running. */
   stop(): Promise<void>;
 }
 
@@ -65,7 +65,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const deps = { wallMs: () => context.machine.clock.wallMs(), uid: context.machine.user.uid };
   const secrets = await checkSecrets(notify, deps.uid);
   if (!secrets.ok) return secrets;
-  // Before the drivers, so that the agents are back by the time the engine asks for them.
+  // Open before the drivers, so that the agents have reconnected by the time the engine needs them.
   const agents = await Agents.open(context);
   if (!agents.ok) return agents;
   const made = await createDrivers(context, agents.value);
@@ -153,7 +153,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     events.append(event);
     telemetry.hear(event);
     keeper.hear(event);
-    // Everything else waits for the link to the observer that has just come up.
+    // The observer has just come up. Connect now, because all other targets wait for that link.
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') context.log.info({ event }, event.event);
   });
@@ -183,7 +183,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   return ok({
     async start() {
       const begunMs = context.machine.clock.monotonicMs();
-      // The engine restarts what died, and must know by then which services are this machine's.
+      // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
       await region.inTurn(() => region.open());
       drivers.sites.routes.resume();
       await engine.start();

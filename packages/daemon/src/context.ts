@@ -36,7 +36,7 @@ import { PAGE_KINDS } from './page/record.ts';
 import { POLL_KIND } from './polling/record.ts';
 import { checkSocketPath } from './sockets.ts';
 
-/** The target that correlates all others; its name is taken in every fleet. */
+/** The observer's target. Its name is reserved in every fleet. */
 export const OBSERVER_TARGET = 'observer';
 
 export const observerStore = ({ state }: Directories): string => join(state, 'observer');
@@ -59,7 +59,7 @@ export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS, ...MACHINE_KINDS] as
 export const RECORDS = 'records.sqlite';
 export const ROUTED_SITES = 'sites.json';
 
-/** The machine's own edges, brought by the program. */
+/** The host dependencies that the entry point injects. */
 export interface DaemonHost {
   readonly name: string;
   readonly account: DirectoryOwner;
@@ -69,7 +69,7 @@ export interface DaemonHost {
   readonly ids: Ids;
 }
 
-/** What the daemon stands on: the fleet's files, its directories, its records and its keys. */
+/** The daemon's shared resources: the fleet's files, directories, records and keys. */
 export interface DaemonContext {
   readonly machine: DaemonHost;
   readonly fleet: FleetSource;
@@ -83,10 +83,7 @@ export interface DaemonContext {
   readonly log: Logger;
 }
 
-/**
- * Opens the ground in the order in which it can be refused: nothing is made before everything that was written is
- * checked.
- */
+/** Opens the `DaemonContext`. Validates all configuration before it creates anything. */
 export async function openDaemonContext(
   directory: string,
   machine: DaemonHost,
@@ -128,17 +125,20 @@ export async function openDaemonContext(
   });
 }
 
-/** Checked before, so that nothing is made through another user's link, and after: in /tmp anybody may come first. */
+/**
+ * Checks trust before creating, so that nothing is created through another user's symlink. Checks again afterwards,
+ * because in /tmp another user may create the path first.
+ */
 export async function makeDirectories(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
   const before = await checkTrusted(directories, uid);
   if (!before.ok) return before;
-  // Other users pass through here to what is theirs in it.
+  // Other users must traverse the parent directories to reach their own files.
   for (const path of [directories.cache, directories.runtime, directories.releases]) {
     await mkdir(dirname(path), { recursive: true, mode: 0o755 });
   }
   for (const path of Object.values(directories)) await mkdir(path, { recursive: true, mode: 0o700 });
   const after = await checkTrusted(directories, uid);
-  // Workloads with users of their own pass through to what is theirs, and to what they run.
+  // Workloads that run as other users must traverse these directories to reach their files and programs.
   if (after.ok && uid === 0) for (const path of [directories.runtime, directories.releases]) await chmod(path, 0o711);
   return after;
 }
@@ -154,10 +154,10 @@ async function checkTrusted(directories: Directories, uid: number): Promise<Outc
   );
 }
 
-/** A daemon that is just ending lets its store go within this. */
+/** How long to wait for an exiting daemon to release the store. */
 const LOCK_WAIT = { everyMs: 50, times: 60 };
 
-/** The store's lock is the daemon's: one daemon for each fleet. One that is just ending is waited for. */
+/** Opens the store, whose lock ensures one daemon per fleet. Waits for a daemon that is exiting. */
 async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {

@@ -68,7 +68,7 @@ import { RouteSettingsKeeper } from './routes/settings.ts';
 import { composeSites, fileServerOn, type Sites } from './sites.ts';
 import { builtLast } from './verify/dossier.ts';
 
-/** Everything outside that the daemon drives. */
+/** The drivers for all external systems that the daemon uses. */
 export interface Drivers {
   readonly hosts: Hosts;
   /** The connections to the agents. Only `machines/` uses them; all others ask `hosts`. */
@@ -87,7 +87,7 @@ export interface Drivers {
   readonly workload: ProcessDriver;
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
-  /** The built-in router alone; what is about one route goes through `routes`. */
+  /** The built-in router only. Operations on a single route go through `routes`. */
   readonly router: RouterDriver;
   readonly routes: FleetRoutes;
   readonly routeFiles: RouteFiles;
@@ -96,7 +96,7 @@ export interface Drivers {
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
-  /** What keeps a rehearsal to its copy, or what is in the way. */
+  /** Finds the sandbox that confines a rehearsal to its copy, or the reason why none is available. */
   readonly rehearsalSandbox: FindSandbox;
 }
 
@@ -121,14 +121,14 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const sockets = observerSockets(directories);
   const stages = stagesDirectory(directories.cache);
 
-  // What came with the packages of a region is read from the disk, so a service restarts before the region is up.
+  // Secrets and routes from a region's packages are read from disk, so a service can restart before the region is up.
   const packaged = async () =>
     fleet.last.fleet.region === undefined ? null : (await import('./region/packages/packaged.ts')).packagedIn(context);
   const carried = async (secret: SecretGrant) => (await (await packaged())?.secret(secret)) ?? null;
   const secrets = { secretStore: context.secrets, home: machine.account.home, timers, carried };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
   const deployKeys = join(directories.runtime, 'deploy-keys');
-  // A daemon that died during a fetch left its key.
+  // Remove any deploy key left by a daemon that crashed during a fetch.
   await removeTree(deployKeys);
   const subjects = new CommitSubjects(join(directories.cache, 'subjects'));
   const source = createGitSource({
@@ -213,7 +213,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
   const local = host.release;
-  // The files' bytes are what counts, at the very moment of planning.
+  // Reloads the bindings first, so that the plan uses the files as they are now.
   const planAny: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(context, request.target);
     if (lacksGit(fleet.last.fleet.bindings.get(request.target))) return gitMissing();
@@ -325,7 +325,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   return ok({ ...parts, rehearsalSandbox });
 }
 
-/** I11: no mount of a runner shows what the authority keeps, any target's state, or the file of a secret. */
+/** Paths that no runner's mount may expose (I11): the authority's files, every target's state, and secret files. */
 export function hiddenFromSteps(fleet: Fleet): readonly string[] {
   const { root, directories, bindings } = fleetOn(fleet, MACHINE);
   const bound = [...bindings.values()].flatMap(({ binding: { state, secret } }) => [

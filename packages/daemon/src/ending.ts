@@ -1,20 +1,20 @@
 import type { Timers } from '@idunn/kernel';
 
-/** Everything is let go in milliseconds, unless a disk hangs. */
+/** Shutdown takes milliseconds, unless a disk hangs. */
 const ENDING_LIMIT_MS = 10_000;
 
 export interface Ending {
   readonly timers: Timers;
-  /** Lets everything go, in order. */
+  /** Closes all components, in order. */
   readonly stop: () => Promise<void>;
   readonly ended: () => void;
-  /** Ends this process whatever it waits for. */
+  /** Kills this process, whatever it is waiting for. */
   readonly force: (afterMs: number) => void;
 }
 
 /**
- * Ends the daemon once, in order, and by force where that takes too long: a disk that hangs keeps the thread that asked
- * it. The records say where everything stands, and the next daemon goes on from there (I6).
+ * Shuts the daemon down once, and kills it if that takes too long: a hung disk blocks the calling thread. The next
+ * daemon resumes from the records (I6).
  */
 export function ending({ timers, stop, ended, force }: Ending): () => void {
   let begun = false;

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { destination, type Logger, pino } from 'pino';
 
-/** What is kept of the lines that could not be written; later ones are let go beyond it. */
+/** Maximum buffered size of log lines that could not be written. Later lines are dropped. */
 const UNWRITTEN_LIMIT_BYTES = 262_144;
 
 /**
- * The daemon's own log, a file in the log directory. A disk that is full costs lines and nothing else: what could not
- * be written is tried again with the next one, and nobody's service depends on it (I9).
+ * The daemon's own log, a file in the log directory. A full disk only loses log lines: failed writes are retried with
+ * the next line, and no service depends on the log (I9).
  */
 export function fileLog(logs: string): Logger {
   const file = destination({

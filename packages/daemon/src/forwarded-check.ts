@@ -1,7 +1,7 @@
 import type { DoctorCheck } from '@idunn/client';
 import type { Fleet } from '@idunn/release';
 
-/** Who can tell a service that a request came from somewhere else. */
+/** Checks who can spoof the forwarded headers that a service receives. */
 export function forwardedCheck({ bindings }: Fleet): DoctorCheck {
   const check = 'forwarded headers';
   const open = [...bindings.values()].flatMap(({ binding: { target, route } }) =>

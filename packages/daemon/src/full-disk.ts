@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 /** A file system refuses writes somewhat before its last block is used. */
 const LEAST_BYTES = 1_048_576;
 
-/** The first of the directories whose disk has no room or no inode left. One that cannot be read is not called full. */
+/** The first directory whose disk has no space or no inodes left. An unreadable directory does not count as full. */
 export async function fullDisk(directories: readonly string[]): Promise<string | null> {
   for (const directory of directories) {
     const disk = await statfs(directory).catch(() => null);

@@ -9,8 +9,8 @@ const GENERATED_BYTES = 32;
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'the binding says generate' };
 
 /**
- * Stores a random value for each needed secret that the binding marks with `generate` and that has none. A value that
- * the admitted release started with is never replaced: if it is lost, a person must decide.
+ * Stores a random value for each needed secret that is marked `generate` and has no value. Never regenerates a secret
+ * that the admitted release started with: if that value is lost, an operator must decide.
  */
 export async function generateSecrets(
   { fleet, secrets, store }: Pick<DaemonContext, 'fleet' | 'secrets' | 'store'>,

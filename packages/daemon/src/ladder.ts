@@ -6,7 +6,7 @@ import { ownInstallation } from '@idunn/kernel/helper';
 import type { DirectoryOwner, Fleet } from '@idunn/release';
 import { ladderAnswer, problem } from '@idunn/schemas';
 
-/** How long the command may look at the rungs. */
+/** Timeout for the command that observes the rungs. */
 const LOOK_LIMIT_MS = 20_000;
 const OUTPUT_LIMIT_BYTES = 4 * 2 ** 20;
 const ENTRIES = { clone: 'packages/cli/bin/idunn.mjs', bundle: 'idunn.js', package: 'dist/idunn.js' } as const;
@@ -14,7 +14,10 @@ const ENTRIES = { clone: 'packages/cli/bin/idunn.mjs', bundle: 'idunn.js', packa
 /** What one run of the command printed. */
 export type Printed = { readonly out: string; readonly err: string } | 'late';
 
-/** The command reads the ladder, so floors and observations are its own, and the daemon loads no cluster's client. */
+/**
+ * Reads the ladder by running `idunn ladder graph`. So floors and observations match the command's, and the daemon
+ * loads no cluster client.
+ */
 export async function readLadder(
   named: Fleet['ladder'],
   clock: Pick<Clock, 'wallMs'>,
@@ -25,7 +28,8 @@ export async function readLadder(
   const words = ['ladder', 'graph', '--json', '--trusted-only', '--ladder', file];
   if (places !== null) words.push('--places', places);
   const observed = await run([...words, '--observe']);
-  // One rung that hangs must not hide the ladder: without a look, every rung is unknown.
+  // One hung rung must not hide the whole ladder. On timeout, rerun without `--observe`, which shows every rung as
+  // unknown.
   const printed = observed === 'late' ? await run(words) : observed;
   const late = `idunn ladder graph --observe did not end within ${LOOK_LIMIT_MS / 1_000} s.`;
   if (printed === 'late') return refused(refusal('ladder-not-read', late));
@@ -45,7 +49,10 @@ export async function readLadder(
   return refused(refusal(why.code, why.reason, { remedy, ...(why.detail ? { detail: why.detail as Json } : {}) }));
 }
 
-/** Runs this installation's command. The daemon's variables say where its user's floors and fleets are. */
+/**
+ * Runs this installation's `idunn` command. Passes the daemon's environment, which locates its user's floors and
+ * fleets.
+ */
 export function runCommand(words: readonly string[], variables: DirectoryOwner['environment']): Promise<Printed> {
   const { kind, root } = ownInstallation();
   const env = Object.fromEntries(Object.entries(variables).filter(([name]) => !name.startsWith('IDUNN_')));

@@ -35,18 +35,18 @@ if (values.fleet === undefined) {
 }
 const readyDescriptor = values['ready-descriptor'] === undefined ? null : Number(values['ready-descriptor']);
 
-// No program that the daemon starts is to speak to systemd in its name.
+// Hide the socket from child processes, so that none can notify systemd as the daemon.
 const notifySocket = process.env['NOTIFY_SOCKET'];
 delete process.env['NOTIFY_SOCKET'];
 
-/** Tells the starter how it went, once; a starter that has gone is nobody's loss. */
+/** Reports the startup result, once, to the process that started the daemon. Ignores a starter that has exited. */
 function tellStarter(text: string): void {
   if (readyDescriptor === null) return;
   try {
     writeSync(readyDescriptor, text);
     closeSync(readyDescriptor);
   } catch {
-    // It has gone.
+    // The starter has exited.
   }
 }
 
@@ -59,13 +59,13 @@ function fail(why: Refusal): never {
   process.exit(1);
 }
 
-// Whatever the umask was: nothing that Idunn or its programs make can be written by others.
+// Tighten the inherited umask, so that other users cannot write to files of Idunn or its programs.
 process.umask(process.umask(0o077) | 0o022);
 
-// Where it says something for people there may be no room for it.
+// Ignore write errors, because the disk behind stdout or stderr may be full.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
-// What is still experimental in the runtime is our choice, and no news for who reads the log.
+// Hide warnings about experimental Node features. We use them deliberately, and they would only clutter the log.
 process.removeAllListeners('warning').on('warning', ({ name, message }) => {
   if (name !== 'ExperimentalWarning') process.stderr.write(`${name}: ${message}\n`);
 });
@@ -112,13 +112,13 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   process.on('SIGTERM', end).on('SIGINT', end);
   process.on('SIGHUP', () => undefined);
   process.on('uncaughtException', (error) => {
-    // A fault of our own: the records say where everything stands, the next daemon goes on from there (I6).
+    // An internal error. Exit, and the next daemon resumes from the records (I6).
     log.fatal({ err: error }, 'the daemon exits after an internal error');
     process.stderr.write(`${error.stack ?? error.message}\n`);
     process.exit(70);
   });
   const started = await daemon.value.start().catch((error: unknown) => {
-    // A stop may overtake the start, as at a shutdown during the boot, and close what the start still needs.
+    // A stop during startup, such as a shutdown during boot, may close resources that the start still needs.
     if (!stopping) throw error;
     return null;
   });
@@ -137,8 +137,8 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
 }
 
 /**
- * Records that cannot be read (F28), and files that the system does not let us use, are a refusal to begin, loud and
- * with a code; other faults are ours and show their trace.
+ * Converts unreadable records (F28) and system call errors into a startup refusal with a code. Any other error is our
+ * bug, and is rethrown with its stack trace.
  */
 function groundRefusal(error: unknown): Outcome<never> {
   if (error instanceof StoreFault) return refused(refusal(error.code, error.message));

@@ -266,7 +266,7 @@ export function apiParts(
   };
 }
 
-/** The public halves of the signers that agents have made. */
+/** The public keys of the signers that agents have created. */
 const keysElsewhere = ({ machines }: DaemonContext): KeyAnswer[] =>
   machines.entries().flatMap(({ signers }) =>
     signers.map(({ target: name, keyId, publicKey, sinceMs }) => {
@@ -274,7 +274,7 @@ const keysElsewhere = ({ machines }: DaemonContext): KeyAnswer[] =>
     }),
   );
 
-/** What only the daemon can look at. */
+/** The doctor checks that only the daemon can run. */
 async function doctorChecks(
   { store, machine, machines, directories, fleet }: DaemonContext,
   drivers: Drivers,

@@ -33,7 +33,7 @@ export function pushParts(context: DaemonContext, git: GitSource): PushParts {
       try {
         return await git.push({ ...push, minimumRevision, limitBytes }, pack, signal);
       } catch (error) {
-        // A disk that refuses a write is an answer (F28).
+        // Report a failed disk write as a refusal (F28).
         if (!(error instanceof Error && 'syscall' in error)) throw error;
         const reason = `Keeping the pushed commit failed: ${error.message}.`;
         const remedy = 'Check the free space and the permissions of the state and cache directories, then push again.';

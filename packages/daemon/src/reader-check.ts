@@ -4,16 +4,16 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
 import type { DaemonHost } from './context.ts';
 
-/** Origins on a disk that does not answer are given up then. */
+/** Timeout for reading origins, in case a disk hangs. */
 const PATIENCE_MS = 10_000;
-/** The default reader of a machine that has no account for it alone. */
+/** The default Git reader account on a machine that has no dedicated one. */
 const SHARED = 'nobody';
 const OWN_ACCOUNT =
   'Run idunn setup, or useradd --system --shell /usr/sbin/nologin idunn-reader and restart the daemon.';
 
 type Git = Pick<GitSource, 'reader' | 'readable'>;
 
-/** Who reads repositories, and whether every origin of the fleet that is on this machine lets itself be read. */
+/** Reports which user reads repositories, and whether that user can read all of the fleet's local origins. */
 export async function readerCheck(
   { user, timers }: Pick<DaemonHost, 'user' | 'timers'>,
   { bindings }: Pick<Fleet, 'bindings'>,
@@ -26,7 +26,7 @@ export async function readerCheck(
   const sources = [...bindings.values()].map(({ binding }) => binding.source);
   try {
     if (sources.length > 0 && sources.every((source) => source.package !== undefined)) {
-      // Under this name it takes the place of the command's own look for Git.
+      // The name `git` makes this replace the CLI's own check for Git.
       return { check: 'git', verdict: 'good', detail: 'none is needed: every source is a package', remedy: null };
     }
     const reader = await git.reader(slow.signal);

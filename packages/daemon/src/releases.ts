@@ -25,7 +25,7 @@ import { dossierOf, servedLast } from './verify/dossier.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
-/** What a rollback could go to, and how a plan differs from what runs. These only read. */
+/** Read-only API handlers: the releases available for a rollback, and how a plan differs from what runs. */
 export function releaseParts(
   { store }: DaemonContext,
   drivers: Drivers,
@@ -35,7 +35,7 @@ export function releaseParts(
 
   const on = ({ machine }: Plan) => drivers.hosts.on(machine);
 
-  /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
+  /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
     const { release, incarnation } = admission;
     const barred = whyNotPermitted(lives, admission.build, 'deploy');
@@ -97,7 +97,7 @@ export function releaseParts(
       if (isStaticPlan(plan) || plan.state === null || plan.transition === undefined) return null;
       const record = (await readRecord(store, 'target', plan.target)) ?? blankTarget(plan.target, '');
       const last = (await servedLast(store, plan.target))?.plan;
-      // The rows lie where the build that served last keeps them.
+      // The lease rows are in the state of the build that served last.
       const state = last?.state?.root === plan.state.root && last.machine === plan.machine ? last.state : plan.state;
       const rows = await on(plan).lease.read(state);
       if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };

@@ -9,7 +9,7 @@ export async function furtherRecords(store: RecordReader, target: string): Promi
   return (await Promise.all(names.map((name) => readRecord(store, 'target', name)))).filter((one) => one !== null);
 }
 
-/** The secrets that a restart of any replica needs. One that has not followed a deployment may need others. */
+/** The secrets needed to restart any replica. A replica that is still on an older release may need different ones. */
 export async function admittedSecrets(store: RecordReader, target: string): Promise<readonly SecretGrant[]> {
   const records = [await readRecord(store, 'target', target), ...(await furtherRecords(store, target))];
   const digests = new Set(records.flatMap((one) => one?.admitted?.plan ?? []));

@@ -6,8 +6,8 @@ import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
 import { namesIn } from './maintenance/context.ts';
 
 /**
- * One file for each revoked build, beside the releases. Neither a restore of the fleet nor `upgrade --back` touches
- * that directory, and without it there is no build left to start.
+ * Keeps one file per revoked build, in the releases directory. Neither a fleet restore nor `upgrade --back` touches
+ * that directory, and if it is lost, so are the builds.
  */
 export function revocationFiles(releases: string, warn: (text: string) => void): RevocationPort {
   const directory = join(releases, REVOCATIONS);

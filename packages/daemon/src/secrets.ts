@@ -17,7 +17,7 @@ const sourceOf = (secret: SecretGrant): Listed['source'] =>
 const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
   secrets.some((secret) => secret.name === name && 'storedFor' in secret && secret.storedAs === undefined);
 
-/** The stored secrets, held against the bindings as they were last read and against what is admitted. */
+/** The API handlers for stored secrets. They check against the bindings as last read and the admitted releases. */
 export function secretParts({ secrets, fleet, store }: DaemonContext): SecretParts {
   const boundFor = (target: string): readonly SecretGrant[] => {
     const bound = fleet.last.fleet.bindings.get(target);
@@ -56,7 +56,8 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
     },
     async set(target, request, by) {
       const values = request.secrets.map(({ name, value }) => ({ name, bytes: Buffer.from(value, 'base64') }));
-      // Whoever rotates a leaked value must not believe that it is replaced when the binding never reads the store.
+      // Refuse if the binding reads the secret from elsewhere. An operator who rotates a leaked value would wrongly
+      // believe it replaced.
       const elsewhere = boundFor(target).find(
         (one) => !('storedFor' in one) && values.some(({ name }) => name === one.name),
       );

@@ -17,13 +17,15 @@ import { type RecordReader, readRecord, readStaticPlan } from './records.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
-/** What a rollback of a static release could go to, and how a plan differs from what is served. These only read. */
+/**
+ * Read-only queries for static releases: those available for a rollback, and how a plan differs from what is served.
+ */
 export function siteReleases(
   store: RecordReader,
   drivers: Pick<Drivers, 'release' | 'sites'>,
   lives: Pick<ReleasesApi, 'barred'>,
 ) {
-  /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
+  /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
     const { directory: id, release } = flip;
     const barred = whyNotPermitted(lives, flip.build, 'deploy');

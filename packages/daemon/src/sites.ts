@@ -5,14 +5,17 @@ import { createSiteDriver, FileServer, fileServerBuild, moveToScope, SiteRoutes 
 import type { DigestMemo } from '@idunn/release';
 import { type DaemonContext, ROUTED_SITES } from './context.ts';
 
-/** What static targets stand on. */
+/** The components that serve static targets. */
 export interface Sites {
   readonly port: SitePort;
   readonly routes: SiteRoutes;
   readonly server: FileServer;
 }
 
-/** Starts nothing. It is made before the router's driver, which asks it for the process of a member. */
+/**
+ * Creates the file server's driver without starting it. The router's driver needs it to look up a member's process, so
+ * it comes first.
+ */
 export const fileServerOn = ({ machine, directories, fleet }: DaemonContext, delegated: string | null): FileServer =>
   new FileServer({
     fleet: fleet.last.fleet.id,
@@ -39,7 +42,7 @@ export function composeSites(
   return { port: driver, routes, server };
 }
 
-/** Nothing for a fleet that has never needed one. */
+/** Returns no checks if the fleet has never needed a file server. */
 export async function fileServerChecks(server: FileServer): Promise<readonly DoctorCheck[]> {
   if (server.link.standing().kind === 'untried') return [];
   const [check, running] = ['file server', await server.look()];

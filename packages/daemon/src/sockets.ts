@@ -5,7 +5,7 @@ import { SOCKET_PATH_LIMIT_BYTES } from '@idunn/client';
 import { keepSocket, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 
-/** A socket path that the system can carry; checked before anything is made. */
+/** Checks that a socket path is within the system's length limit. Runs before anything is created. */
 export function checkSocketPath(path: string): Outcome<string> {
   const bytes = Buffer.byteLength(path);
   if (bytes <= SOCKET_PATH_LIMIT_BYTES) return ok(path);
@@ -18,8 +18,8 @@ export function checkSocketPath(path: string): Outcome<string> {
 }
 
 /**
- * Listens for one role: only its owner may connect, and the members of the group `gid`. What a dead daemon left behind
- * is taken away first, and where the socket's file is taken away it is made again, until the server closes.
+ * Listens on one role's socket. Only its owner and members of the group `gid` may connect. Removes a stale socket
+ * first, and recreates the socket file if it is deleted, until the server closes.
  */
 export async function listenForRole(
   server: FastifyInstance,
@@ -52,12 +52,12 @@ const listenAgain = (server: Server, path: string): Promise<void> =>
 async function listenAt(path: string, gid: number | undefined, listen: () => Promise<unknown>): Promise<void> {
   const made = await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   if (gid !== undefined && made !== undefined) {
-    // The group's members pass through what was made for their socket.
+    // The group's members must traverse the directories created for their socket.
     for (let above = dirname(path); above.startsWith(made); above = dirname(above)) await chmod(above, 0o711);
   }
   await removeSocket(path);
-  // There is no instant at which others may connect: the daemon's umask leaves none of them the bit to write, without
-  // which none can. It is not narrowed for this, since whatever is made beside would lose bits of its own.
+  // Others cannot connect before the `chmod`, because the daemon's umask denies them the write bit that connecting
+  // needs. The umask is not tightened here, because that would affect files created concurrently.
   await listen();
   if (gid !== undefined) await chown(path, -1, gid);
   await chmod(path, gid === undefined ? 0o600 : 0o660);

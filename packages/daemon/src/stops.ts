@@ -13,7 +13,10 @@ interface StopPlace {
   readonly ids: Ids;
 }
 
-/** Writes the fleet's own stops as `idunn freeze` and `idunn hold` do. The engine finds the file like any other. */
+/**
+ * Writes the fleet's own freezes and holds as `idunn freeze` and `idunn hold` do. The engine finds these files like any
+ * others.
+ */
 export function stopChanger({ state: directory, uid, clock, ids }: StopPlace): ChangeStop {
   const change: ChangeStop = async ({ kind, target, state, reason = '', since }, by) => {
     const subject = target ?? WHOLE_FLEET;
@@ -33,7 +36,7 @@ export function stopChanger({ state: directory, uid, clock, ids }: StopPlace): C
     const written = await writeStop(about, { state, by, reason, since: now, freshId: ids.fresh('draft') });
     return written.ok ? answer(written.value) : written;
   };
-  // In turn, so that the second of two requests reads what the first wrote.
+  // Serialize the requests, so that the second of two reads what the first wrote.
   let last: Promise<unknown> = Promise.resolve();
   return (request, by) => {
     const result = last.then(() => change(request, by));

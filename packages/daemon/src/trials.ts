@@ -17,7 +17,7 @@ export interface DriverUse {
   readonly trial: () => Promise<DriverTrial> | undefined;
 }
 
-/** The drivers that a target needs of the machine. No other driver is ever tried, or loaded. */
+/** The drivers that a target needs on this machine. No other driver is tried or loaded. */
 export function usesOf(
   context: DaemonContext,
   linux: LinuxDrivers,
@@ -40,7 +40,10 @@ export function usesOf(
   return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;
 }
 
-/** Which driver the bindings name for what, and what it proves. Targets with the same answer share a line. */
+/**
+ * Doctor checks that show which targets use each driver, and what the driver proves. Targets with the same result share
+ * a line.
+ */
 export async function driverChecks(context: DaemonContext, linux: LinuxDrivers): Promise<readonly DoctorCheck[]> {
   const asked = [...fleetOn(context.fleet.last.fleet, context.machine.name).bindings].flatMap(([target, bound]) => {
     const { driver } = bound.binding.workload;

@@ -5,7 +5,7 @@ const TIMES_SHOWN = 3;
 
 type Upcoming = NonNullable<PlanAnswer['upcoming']>;
 
-/** The next times of each job and of the backups, so that a schedule which means something else shows at once. */
+/** The next run times of each job and of the backups, so that a mistaken schedule is noticed immediately. */
 export function upcoming(
   jobs: readonly { readonly id: string; readonly schedule: Schedule }[],
   backup: Schedule | null,

@@ -1,6 +1,6 @@
 import { DRIFT } from './limits.ts';
 
-/** Bounds of the hub's monotonic clock minus the agent's, as they were at `atMs` on the hub's. */
+/** Bounds on the hub's monotonic clock minus the agent's, valid at `atMs` on the hub's clock. */
 export interface ClockOffset {
   readonly leastMs: number;
   readonly mostMs: number;
@@ -13,7 +13,10 @@ export function offsetAt({ leastMs, mostMs, atMs }: ClockOffset, nowMs: number):
   return { leastMs: leastMs - driftMs, mostMs: mostMs + driftMs, atMs: nowMs };
 }
 
-/** The agent read `agentMs` between the hub's `sentMs` and `nowMs`. A slow exchange loosens no bound. */
+/**
+ * Updates the bounds, given that the agent read `agentMs` between the hub's `sentMs` and `nowMs`. A slow exchange never
+ * widens them.
+ */
 export function measured(before: ClockOffset | null, sentMs: number, agentMs: number, nowMs: number): ClockOffset {
   const fresh = { leastMs: sentMs - agentMs, mostMs: nowMs - agentMs, atMs: nowMs };
   const known = offsetAt(before ?? fresh, nowMs);

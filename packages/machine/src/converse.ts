@@ -8,10 +8,12 @@ export const refusalOf = (code: Code, reason: string = catalogue[code].reason): 
 
 const lost = (reason: string): Outcome<never> => refused(refusal('hub-unreachable', reason));
 
-/** Takes one frame, and says whether it came from the hub. */
+/** Handles one frame, and returns whether it came from the hub. */
 type Reader = (text: string) => boolean;
 
-/** One connection of the agent: from the dial over the hub's challenge to `end`, a close, or too long a silence. */
+/**
+ * Runs one connection of the agent: dials, reads the hub's challenge, and continues until `end`, a close or a timeout.
+ */
 export async function converse<T>(
   { dial, timers, signal }: { readonly dial: DialHub; readonly timers: Timers; readonly signal?: AbortSignal },
   begin: (wire: MachineWire, challenge: HubChallenge, end: (outcome: Outcome<T>) => void) => Reader,

@@ -76,7 +76,7 @@ export async function listenForAgents(
   }
 }
 
-/** `ca` is the PEM text of the only authority that a `wss` address is then trusted by. */
+/** If `ca` is given, it is the PEM text of the only certificate authority trusted for a `wss` address. */
 export const dialHub =
   (url: string, ca?: string): DialHub =>
   async (signal) => {

@@ -24,7 +24,7 @@ import { hubSession, noDrops } from './session.ts';
 
 export interface MachineHubOptions {
   readonly fleet: string;
-  /** The daemon's own. */
+  /** The name of the daemon's own machine. */
   readonly machine: string;
   readonly key: SigningKey;
   readonly clock: Clock;
@@ -37,14 +37,14 @@ export interface MachineHubOptions {
 
 export interface MachineHub {
   readonly accept: (wire: MachineWire) => void;
-  /** The same object for each name, for ever. */
+  /** Always returns the same object for a given name. */
   caller(name: string): Caller;
   /** Call it after each change of the machine's entry that the hub did not make. */
   changed(name: string): void;
-  /** On the monotonic clock; `null` if this hub has not heard the machine. */
+  /** When the machine was last heard, on the monotonic clock. `null` if this hub has never heard it. */
   heardAtMs(name: string): number | null;
   readonly dropped: Readonly<Record<DropReason, number>>;
-  /** Open calls throw `MachineSilent`. The agents carry them out all the same. */
+  /** Pending calls throw `MachineSilent`. The agents still execute them. */
   close(): void;
 }
 
@@ -53,7 +53,7 @@ export function createHub(options: MachineHubOptions): MachineHub {
   const { fleet, machine, key, clock, timers, ids, book, log } = options;
   const publicKey = publicKeyOf(key.privateKey);
   const links = new Map<string, AgentLink>();
-  /** Connections without a session, and since when. */
+  /** Connections that have no session, with the time since when. */
   const strangers = new Map<MachineWire, number>();
   const dropped = noDrops();
   const startedAtMs = clock.monotonicMs();
@@ -113,7 +113,7 @@ export function createHub(options: MachineHubOptions): MachineHub {
     let link: AgentLink | undefined;
     const dismiss = (code: DismissalCode): void => {
       session.send({ kind: 'dismissal', code });
-      // The agent closes the connection, because a close from here could overtake the reason.
+      // Let the agent close the connection. Closing it here could drop the dismissal before it arrives.
       addStranger(wire);
     };
     return {

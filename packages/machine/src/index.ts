@@ -1,5 +1,5 @@
 export type * from './connection.ts';
-// Released under these names.
+// Aliases that keep the released names.
 export type { CallDeps as CallMeans, MachineRegistry as MachineBook } from './connection.ts';
 export { type AgentListener, dialHub, listenForAgents } from './edge.ts';
 export { createHub, type MachineHub, type MachineHubOptions } from './hub.ts';

@@ -7,7 +7,7 @@ import { JOIN_CODE_MS } from './limits.ts';
 const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 /** Enough for the 128 bits of an id. */
 const RANDOM_LETTERS = 26;
-/** They tell a typing mistake from a code that the hub does not know. */
+/** Checksum letters, which distinguish a typo from a code that the hub does not know. */
 const CHECK_LETTERS = 2;
 
 const lettersOf = (text: string, count: number): string =>

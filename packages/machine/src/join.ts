@@ -19,7 +19,10 @@ import { ABSENT_RETRY_MS, MAX_JOIN_ATTEMPTS } from './limits.ts';
 import { type HubChallenge, type JoinAnswer, type JoinFrame, joinAnswerSchema } from './messages.ts';
 import { isCopy } from './second-agent.ts';
 
-/** Over both public keys and both nonces. The hub's proof adds the name that it gives, so it is never the agent's. */
+/**
+ * An HMAC over both public keys and both nonces. The hub's proof also covers the assigned name, so it never equals the
+ * agent's.
+ */
 const proofOf = (secret: string, challenge: HubChallenge, join: Omit<JoinFrame, 'proof'>, name?: string): string =>
   createHmac('sha256', secret)
     .update(canonicalJson([challenge, join.publicKey, join.nonce, join.greeting, name ?? null]))
@@ -45,7 +48,7 @@ export async function answerJoin(
     if (entry.removed !== null && isOther) return { kind: 'refused', code: 'join-name-held' };
     await book.enrol(name, { secret, publicKey: join.publicKey, greeting: join.greeting });
   }
-  // The same key may ask again, because the answer can be lost. That gives it no right that it does not have.
+  // The same key may retry, because the reply can be lost. A retry grants no new rights.
   const now = book.entry(name);
   const usedBy = now?.removed === null && now.invitation?.secret === secret ? now.invitation.usedBy : null;
   if (usedBy === null) return { kind: 'refused', code: 'join-code-expired' };
@@ -57,7 +60,7 @@ export interface JoinHubOptions {
   readonly dial: DialHub;
   /** As a person typed it. */
   readonly code: string;
-  /** Already on disk, so that a join that breaks off can be repeated. */
+  /** The key must already be on disk, so that an interrupted join can be repeated. */
   readonly key: SigningKey;
   readonly greeting: Greeting;
   readonly timers: Timers;

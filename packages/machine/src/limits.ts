@@ -1,27 +1,29 @@
 export const MAX_FRAME_BYTES = 1_048_576;
-/** Of one value as JSON. Base64 and the envelope take the rest of the frame. */
+/** Maximum JSON size of one value. Base64 and the envelope take the rest of the frame. */
 export const MAX_VALUE_BYTES = 750_000;
-/** Beyond this the other end does not read, and the connection is closed. */
+/** A larger backlog means that the peer is not reading, and the connection is closed. */
 export const MAX_BACKLOG_BYTES = 64 * MAX_FRAME_BYTES;
-/** How often a bulk message looks whether the wire is free. */
+/** How often a bulk message checks whether the connection is idle. */
 export const BULK_LOOK_MS = 10;
 
-/** Calls that one agent has been asked and has not answered. Further ones wait in the hub. */
+/** Maximum unanswered calls per agent. Further calls wait in the hub. */
 export const MAX_OPEN_CALLS = 256;
 export const MAX_WAITING_CALLS = 4_096;
-/** An agent also runs calls that the hub has given up. */
+/** Higher than `MAX_OPEN_CALLS`, because an agent keeps running calls that the hub has abandoned. */
 export const MAX_RUNNING_CALLS = 2 * MAX_OPEN_CALLS;
 /** How often the hub sends one call before it gives the call up. */
 export const MAX_ASKS = 10;
 
 export const PING_MS = 5_000;
-/** The hub closes a connection on which it has heard nothing for so long. */
+/** The hub closes a connection that has been idle for this long. */
 export const HUB_PATIENCE_MS = PING_MS + 3_000;
-/** The agent does the same. */
+/** The agent closes a connection that has been idle for this long. */
 export const AGENT_PATIENCE_MS = 2 * PING_MS;
-/** From a closed connection to silence. */
+/** Time after a connection closes before the machine counts as silent. */
 export const GRACE_MS = 2_000;
-/** From the sending of a call to its expiry. It is below the grace, so no call begins after the hub gave it up. */
+/**
+ * Time from sending a call to its expiry. Shorter than `GRACE_MS`, so no call starts after the hub has abandoned it.
+ */
 export const BEGIN_WITHIN_MS = GRACE_MS - 100;
 export const TICK_MS = 250;
 /** A longer gap between two ticks is a stall of the hub, and counts against no agent. */
@@ -32,18 +34,22 @@ export const DRIFT = 0.001;
 export const SLEEP_MS = 1_000;
 export const MAX_KNOWN_CARDS = 128;
 
-/** Connections that have not shown a key yet. The oldest gives way to a new one. */
+/** Maximum number of unauthenticated connections. A new one evicts the oldest. */
 export const MAX_STRANGERS = 128;
 export const MAX_STRANGER_FRAMES = 8;
 export const MAX_STRANGER_FRAME_BYTES = 32_768;
-/** For the dial, which takes four round trips with DNS and TLS, and again for what follows it. */
+/**
+ * Timeout for the dial, which takes four round trips with DNS and TLS. It applies again to the handshake that follows.
+ */
 export const HANDSHAKE_MS = 5_000;
 export const MAX_SOCKETS = 2_048;
 
 export const FIRST_RETRY_MS = 50;
-/** While no hub answers. Such an attempt costs a few packets, and a hub that restarts has its agents back in 1 s. */
+/**
+ * Retry delay while no hub answers. An attempt costs a few packets, and agents reconnect to a restarted hub within 1 s.
+ */
 export const ABSENT_RETRY_MS = 500;
-/** While a hub answers and refuses. */
+/** Retry delay while a hub answers but refuses. */
 export const REFUSED_RETRY_MS = 5_000;
 
 export const JOIN_CODE_MS = 15 * 60_000;

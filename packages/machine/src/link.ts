@@ -27,11 +27,14 @@ export interface ArrivedAgent {
   readonly arrival: AgentArrival;
   /** When the hub sent its challenge. */
   readonly challengedAtMs: number;
-  /** Tells it why its session is over. */
+  /** Tells the agent why its session is over. */
   readonly dismiss: (code: DismissalCode) => void;
 }
 
-/** The hub's end for one machine. `lost` is the grace between a session and silence. Its times are `listenedMs`. */
+/**
+ * The hub's connection state for one machine. `lost` is the grace period between a session and silence. Times are on
+ * the `listenedMs` clock.
+ */
 type LinkState =
   | { readonly kind: 'attached'; readonly agent: ArrivedAgent; heardMs: number; pingedMs: number; owesPong: boolean }
   | { readonly kind: 'lost'; readonly agent: ArrivedAgent; readonly heardMs: number; readonly lostMs: number }
@@ -44,7 +47,7 @@ export class AgentLink {
   readonly #onStanding: (() => void)[] = [];
   readonly #onEvent: ((event: Json) => void)[] = [];
   #state: LinkState;
-  /** The book has it only after a commit. */
+  /** The latest greeting. The registry has it only after a commit. */
   #greeted: Greeting | null = null;
   #offset: ClockOffset | null = null;
   #refused: DismissalCode | null = null;
@@ -71,7 +74,7 @@ export class AgentLink {
       this.#standing().kind === 'attached'
         ? this.#calls.call(call, deps)
         : Promise.reject(new MachineSilent(this.#machine)),
-    // The earliest moment that it can have been, so that nothing looks fresher than it is.
+    // Use the earliest possible time, so that nothing looks fresher than it is.
     toOwnMs: (agentMs) => agentMs + (this.#offsetNow()?.leastMs ?? -agentMs),
   };
 
@@ -87,13 +90,14 @@ export class AgentLink {
     if (code !== null) {
       if (code !== this.#refused) log(`An agent was refused as ${this.#machine}. ${catalogue[code].reason}`);
       this.#refused = code;
-      // After a reboot the first connection is dead, and the first packet on it shows that.
+      // After a reboot the old connection is dead, and a ping on it reveals that.
       if (code === 'agent-twin') this.#ping();
       return agent.dismiss(code);
     }
     first?.dismiss('agent-replaced');
     const greeting = withKnownCards(agent.arrival.greeting, known);
-    // Only the process that was asked knows what it has begun. Another one could run a job a second time.
+    // Abandon the pending calls if the agent process changed. Only the old process knows what it started, and a new one
+    // could run a job twice.
     const isSame = before.kind !== 'silent' && before.agent.arrival.startedAtMs === startedAtMs;
     if (!isSame || known?.bootId !== greeting.bootId) this.#calls.giveUp();
     this.#greeted = greeting;
@@ -117,7 +121,7 @@ export class AgentLink {
     if (state.kind !== 'attached' || state.agent.session !== session) return;
     state.heardMs = this.#deps.listenedMs();
     this.heardAtMs = this.#deps.clock.monotonicMs();
-    // The bounds of the agent's clock may be why the call was late.
+    // Measure the clock offset again, because loose bounds may have made the call late.
     if (message.kind === 'late' && !state.owesPong) this.#ping();
     if (message.kind === 'pong') state.owesPong = false;
     if (message.kind === 'pong') this.#offset = measured(this.#offset, message.sentAtMs, message.atMs, this.heardAtMs);
@@ -143,7 +147,7 @@ export class AgentLink {
     else if (nowMs - state.pingedMs >= PING_MS) this.#ping();
   }
 
-  /** The machine's entry has changed. An agent whose key has lost its rights is dismissed at once. */
+  /** Called when the machine's entry changes. Immediately dismisses an agent whose key is no longer authorized. */
   changed(): void {
     const state = this.#state;
     const entry = this.#deps.book.entry(this.#machine);
@@ -189,7 +193,7 @@ export class AgentLink {
     this.#tell(this.#onStanding, undefined);
   }
 
-  /** What an agent sends must not end the daemon, even if a listener cannot read it. */
+  /** Calls the listeners and catches their errors, so that no message from an agent can crash the daemon. */
   #tell<T>(listeners: readonly ((news: T) => void)[], news: T): void {
     for (const listener of listeners) {
       try {

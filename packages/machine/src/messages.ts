@@ -12,7 +12,7 @@ const name = z
   .refine((text) => text.isWellFormed());
 const { publicKey } = keyRecordSchema.shape;
 const proof = z.string().regex(/^[0-9a-f]{64}$/);
-/** What came out of `JSON.parse` needs no second walk. */
+/** Values from `JSON.parse` are already JSON, so skip the deep validation. */
 const json = z.custom<Json>((value) => value !== undefined);
 const frame = <K extends string, S extends z.ZodRawShape>(kind: K, shape: S) =>
   z.strictObject({ kind: z.literal(kind), ...shape });
@@ -77,7 +77,7 @@ export const hubMessageSchema = z.discriminatedUnion('kind', [
     aborted: z.boolean(),
   }),
   frame('abort', { id: name }),
-  /** `open`: the agent may forget its answers to all other calls. */
+  /** `open` lists the calls that the hub still awaits. The agent may drop its cached replies to all others. */
   frame('ping', { sentAtMs: z.number(), open: z.array(name).max(MAX_OPEN_CALLS) }),
 ]);
 export type HubMessage = z.infer<typeof hubMessageSchema>;
@@ -95,7 +95,7 @@ export const agentMessageSchema = z.discriminatedUnion('kind', [
 export type AgentMessage = z.infer<typeof agentMessageSchema>;
 export type AgentArrival = Extract<AgentMessage, { kind: 'greeting' }>;
 
-/** Why no message can carry this value, or `null`. */
+/** Why this value cannot be sent in a message, or `null` if it can. */
 export function whyUnsendable(value: unknown): string | null {
   try {
     const bytes = Buffer.byteLength(canonicalJson(value));

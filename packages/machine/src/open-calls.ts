@@ -18,7 +18,7 @@ interface OpenCallsOptions {
   readonly machine: string;
   readonly ids: Ids;
   readonly session: () => HubSession | null;
-  /** On the agent's clock, for a call that is sent now. */
+  /** The expiry time, on the agent's clock, of a call that is sent now. */
   readonly expiresAtMs: () => number;
 }
 
@@ -85,9 +85,10 @@ export class OpenCalls {
     const { id, call, deps } = open;
     open.asks += 1;
     if (open.asks > MAX_ASKS) {
-      // The link is too slow, or breaks too often. No copy is under way: each was late, or its session is over.
+      // The link is too slow or drops too often. No attempt is in flight: each one expired, or its session ended.
       this.#open.delete(id);
-      // Callers make up for a lost call at the next session. Without one, a lost watch would hide a death (I9).
+      // Force a new session, because callers repeat lost calls only then. Otherwise a lost watch would hide a process
+      // exit (I9).
       session.close();
       return open.reject(new MachineSilent(this.#options.machine));
     }

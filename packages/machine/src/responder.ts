@@ -23,7 +23,7 @@ export interface ResponderOptions {
   readonly timers: Timers;
   readonly ids: Ids;
   readonly callee: Callee;
-  /** Asked for each session. */
+  /** Called once per session. */
   readonly greeting: () => Greeting;
   readonly log: (line: string) => void;
 }
@@ -38,7 +38,7 @@ export interface Responder {
 
 const SLEPT = 'This machine has slept, or its clock was set.';
 
-/** The agent's end. It dials the hub again and again, until the hub dismisses it for good. */
+/** The agent's end of the connection. Redials the hub until the hub dismisses the agent permanently. */
 export function createResponder(options: ResponderOptions): Responder {
   const { joined, key, dial, clock, timers, ids, callee, log } = options;
   const calls = new ServedCalls(callee, clock, log);
@@ -49,7 +49,10 @@ export function createResponder(options: ResponderOptions): Responder {
   let said = '';
   let wallAheadMs = clock.wallMs() - startedAtMs;
 
-  /** Since the last look. The monotonic clock of Linux stands still in a sleep, so no call expires by it meanwhile. */
+  /**
+   * True if the machine has slept since the last check. Linux's monotonic clock stops during sleep, so calls do not
+   * expire meanwhile.
+   */
   function hasSlept(): boolean {
     const beforeMs = wallAheadMs;
     wallAheadMs = clock.wallMs() - clock.monotonicMs();

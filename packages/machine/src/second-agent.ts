@@ -2,7 +2,7 @@ import type { Greeting, MachineEntry } from './connection.ts';
 import { MAX_KNOWN_CARDS } from './limits.ts';
 import type { AgentArrival, DismissalCode } from './messages.ts';
 
-/** Another boot, and none of the network cards that are known. */
+/** True if the greeting has another boot id and none of the known network cards. */
 export const isCopy = (known: Greeting | null, { bootId, cards }: Greeting): boolean =>
   known !== null &&
   known.bootId !== bootId &&
@@ -20,11 +20,15 @@ export function judgeArrival(
   if (isCopy(entry.greeting, arrival.greeting)) return 'agent-copied';
   if (first === null) return null;
   if (first.greeting.bootId !== arrival.greeting.bootId) return 'agent-twin';
-  // One boot has one clock. So neither a process that is being replaced nor a delayed greeting ousts its successor.
+  // Times from the same boot are comparable. So neither a process being replaced nor a delayed greeting displaces its
+  // successor.
   return (arrival.startedAtMs - first.startedAtMs || arrival.atMs - first.atMs) < 0 ? 'agent-replaced' : null;
 }
 
-/** An agent sees only the cards that are up. A laptop may end one boot on its cable and begin the next on Wi-Fi. */
+/**
+ * Adds the previously known network cards, because an agent sees only those that are up. A laptop may end one boot on
+ * Ethernet and start the next on Wi-Fi.
+ */
 export const withKnownCards = (greeting: Greeting, known: Greeting | null): Greeting => ({
   ...greeting,
   cards: [...new Set([...greeting.cards, ...(known?.cards ?? [])])].slice(0, MAX_KNOWN_CARDS),

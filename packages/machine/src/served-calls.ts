@@ -6,7 +6,7 @@ import type { AgentSession } from './session.ts';
 
 type CallMessage = Extract<HubMessage, { kind: 'call' }>;
 
-/** `session` is the one in which the hub asked last. */
+/** `session` is the session in which the hub last sent the call. */
 interface RunningCall {
   session: AgentSession;
   readonly abort: AbortController;
@@ -71,7 +71,8 @@ export class ServedCalls {
     }
     this.#running.delete(id);
     this.#answers.set(id, answer);
-    // The answers that a connection loses are its last ones, and no more than were open.
+    // Cache at most `MAX_OPEN_CALLS` replies. A connection loses only its latest replies, and no more than there were
+    // open calls.
     const [oldest = id] = this.#answers.keys();
     if (this.#answers.size > MAX_OPEN_CALLS) this.#answers.delete(oldest);
     reply(running.session, call, answer);

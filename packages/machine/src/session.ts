@@ -61,7 +61,8 @@ class SignedSession<In, Out extends Addressed> {
   constructor(terms: SessionTerms, own: 'challenge' | 'hello', shape: Shape<In>) {
     const peer = own === 'hello' ? terms.challenge : terms.hello;
     this.#terms = terms;
-    // Both nonces, keys and names: a message is worth nothing in another session, or after a change to these frames.
+    // The session id covers both nonces, keys and names. So a message is invalid in another session, or if the
+    // handshake was altered.
     this.#id = digestJson([terms.challenge, terms.hello]);
     this.#peer = { key: verificationKey(peer.publicKey), machine: peer.machine };
     this.#machine = terms[own].machine;
@@ -84,7 +85,10 @@ class SignedSession<In, Out extends Addressed> {
     wire.send(JSON.stringify(signEnvelope({ header, session: this.#id, message }, [key])));
   }
 
-  /** Sends it once nothing else waits on the wire. Only answers come here, so the open calls bound the queue. */
+  /**
+   * Sends the message once the connection has no backlog. Only replies are queued here, so the open calls bound the
+   * queue.
+   */
   sendBulk(message: Out): void {
     if (this.#bulk.push(message) === 1) this.#flush();
   }
@@ -112,7 +116,7 @@ class SignedSession<In, Out extends Addressed> {
       envelope: jsonOf(text),
       keys: [this.#peer.key],
       payloadType: PAYLOAD_TYPE,
-      // Any other limit than the kernel's own costs a new schema.
+      // Prefer the kernel's default limit, because any other limit requires building a new schema.
       limitBytes: text.length > MAX_PAYLOAD_BYTES ? MAX_FRAME_BYTES : MAX_PAYLOAD_BYTES,
     });
     if (!verified.ok) return verified.refusal.code === 'envelope-not-signed' ? 'unsigned' : 'malformed';
@@ -123,7 +127,7 @@ class SignedSession<In, Out extends Addressed> {
     if (payload.session !== this.#id || issuer !== this.#peer.key.keyId || subject !== hello.machine || !isForUs) {
       return 'other-session';
     }
-    // After a gap an answer or an event is missing, and only a new session makes up for that.
+    // A gap means that a reply or an event was lost, and only a new session recovers from that.
     if (sequence > this.#received + 1) this.close();
     if (sequence !== this.#received + 1) return 'out-of-order';
     const message = this.#shape.safeParse(payload.message);

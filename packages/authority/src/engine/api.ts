@@ -22,25 +22,25 @@ export type Command = Requester & {
   /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
   readonly operationId: string;
   readonly target: string;
-  /** Taken only while the target's record has this generation, 0 without one; otherwise `intake-uncertain`. */
+  /** Accepted only if the target's record has this generation (0 if it has no record); otherwise `intake-uncertain`. */
   readonly ifGeneration?: number;
   /** Accepted only while `desired` and the catalogue are as the requester saw them; otherwise `state-changed`. */
   readonly expect?: Preconditions;
 } & (
     | Readonly<UpRequest>
-    /** A retained release again: the one that `to` names, else the one before the latest. */
+    /** Deploys a retained release again: the one that `to` names, or else the one before the latest. */
     | ({ readonly kind: 'rollback'; readonly to: string | null } & Pick<UpRequest, 'allowBreaking'>)
     /** Takes over the state of another fleet; `confirm` must be the foreign claim's `fleet/target`. */
     | { readonly kind: 'takeover'; readonly confirm: string }
-    /** What is admitted, as a new activation of the same sealed release. */
+    /** Starts a new activation of the admitted sealed release. */
     | { readonly kind: 'restart' }
-    /** Runs what is admitted as so many replicas. */
+    /** Runs the admitted release with this number of replicas. */
     | { readonly kind: 'scale'; readonly replicas: number }
     /** Drains and stops every process. Nothing restarts them until the next deployment. */
     | { readonly kind: 'down' }
     /** Replaces the state by the backup in `file`, an absolute path on the target's machine. */
     | { readonly kind: 'restore'; readonly file: string }
-    /** Takes the target down and deletes what Idunn keeps of it, except the history. */
+    /** Takes the target down and deletes Idunn's data about it, except the history. */
     | { readonly kind: 'remove'; readonly deleteState: boolean }
   );
 
@@ -64,10 +64,10 @@ export interface OperationReceipt {
     readonly actor: string;
     readonly phase: Phase | BackPhase | SitePhase | 'queued';
   }[];
-  /** True when the operation id was seen before and nothing new was begun. */
+  /** True if the operation id was already known, so nothing new was started. */
   readonly repeated: boolean;
   readonly stateVersion: number;
-  /** Of a command with preconditions: the target's generation once it was accepted. */
+  /** For a command with preconditions: the target's generation after the command was accepted. */
   readonly generation?: number;
 }
 
@@ -105,7 +105,10 @@ export interface TransactionView {
   readonly pause?: ExpectedPause;
   readonly incarnation: IncarnationKey | null;
   readonly revision: string | null;
-  /** What was read before each irreversible step (I8); `admittedAt: null` held. ISO 8601. */
+  /**
+   * The freeze reading before each irreversible step (I8). `admittedAt` is ISO 8601, or `null` if the freeze blocked
+   * the step.
+   */
   readonly freezes: readonly {
     readonly phase: Phase | SitePhase;
     readonly record: string | null;
@@ -120,21 +123,21 @@ export interface TransactionResult {
   readonly revision: string | null;
   /** From intake to outcome. */
   readonly durationMs: number;
-  /** `durationMs` less the recipe's steps, fetches and the program's own start. */
+  /** `durationMs` minus the recipe's steps, fetches and the program's own startup. */
   readonly ownMs: number;
-  /** Last write accepted from the incumbent to first from the candidate; `null` when nobody wrote. */
+  /** Time from the incumbent's last accepted write to the candidate's first; `null` if neither wrote. */
   readonly writeGapMs: number | null;
   readonly requests: {
     readonly held: number;
     readonly failed: number;
     readonly longestHoldMs: number;
-    /** Nobody counted: the numbers say nothing. */
+    /** Present if the requests were not counted. The numbers are then meaningless. */
     readonly measured?: false;
     readonly cut?: number;
     readonly full?: number;
     readonly abandoned?: number;
   };
-  /** Of a static release: the target's newest flip when the transaction ended. */
+  /** For a static release: the target's newest flip when the transaction ended. */
   readonly static?: FlipView;
   readonly refusal: Refusal | null;
   readonly migration?: MigrationView;
@@ -142,21 +145,21 @@ export interface TransactionResult {
   readonly warnings?: readonly string[];
 }
 
-/** Something that a person should look at has begun, or has ended by itself. */
+/** An incident has opened, or has closed by itself. */
 export interface IncidentEvent {
   readonly event: 'incident';
   readonly at: string;
   readonly target: string;
   readonly transaction: null;
   readonly state: 'opened' | 'closed';
-  /** One id from its opening to its closing. */
+  /** The id stays the same from opening to closing. */
   readonly incident: string;
   readonly code: string;
   readonly detail: string;
   readonly remedy: string;
 }
 
-/** What happens, as it happens; also kept in the history where it was durable. */
+/** A live event. Events about durable changes are also kept in the history. */
 export type EngineEvent = TransactionEvent | IncidentEvent;
 
 export type TransactionEvent = {
@@ -167,13 +170,13 @@ export type TransactionEvent = {
   readonly transaction: string;
 } & (
   | { readonly event: 'queued'; readonly ahead: number }
-  /** Twice for each phase: when it begins, `tookMs` null, and when it has ended, with the time that it took. */
+  /** Sent twice for each phase: at its start with `tookMs` null, and at its end with its duration. */
   | {
       readonly event: 'phase';
       readonly phase: Phase | BackPhase | SitePhase;
       readonly tookMs: number | null;
       readonly note: string | null;
-      /** Once, before the incumbent is stopped. */
+      /** Sent once, before the incumbent is stopped. */
       readonly pause?: ExpectedPause;
     }
   | { readonly event: 'wait'; readonly wait: WaitNote | null }
@@ -181,47 +184,61 @@ export type TransactionEvent = {
   | ({ readonly event: 'outcome' } & TransactionResult)
 );
 
-/** The engine's front door. */
+/** The engine's public interface. */
 export interface EngineApi {
-  /** Takes up every unfinished transaction and re-adopts what runs; resolves when each target has been looked at. */
+  /**
+   * Resumes every unfinished transaction and re-adopts running processes. Resolves when every target has been checked.
+   */
   start(): Promise<void>;
   submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>>;
   /** The machine on which the target may have processes, whatever its binding says now. */
   machineOf(target: string): string;
-  /** Rises with every commit that accepts a command. Read it before whatever a precondition is to stand for. */
+  /**
+   * Increases with every commit that accepts a command. Read it before reading the state that a precondition should
+   * cover.
+   */
   stateVersion(): Promise<number>;
   target(target: string): Promise<TargetView | null>;
   targets(): Promise<readonly TargetView[]>;
   transaction(id: string): Promise<TransactionView | null>;
   jobs(target: string): Promise<readonly JobView[]>;
-  /** Records a run of a job outside its schedule, and answers the run's id. */
+  /** Records an unscheduled run of a job, and returns the run's id. */
   runJob(asked: Requester & { readonly target: string; readonly job: string }): Promise<Outcome<string>>;
-  /** Every open incident, the oldest first. `told`: the notifiers have it. */
+  /** Every open incident, oldest first. `told` is true once the notifiers have received it. */
   incidents(): readonly (Incident & { readonly id: string; readonly told: boolean })[];
-  /** Every opening and closing that the notifiers do not have yet, of one incident in their order. */
+  /** Every opening and closing that the notifiers have not received yet, in order for each incident. */
   untold(): readonly IncidentEvent[];
-  /** The notifiers were told that an incident opened, or closed, and need not be again. */
+  /** Records that the notifiers received an incident's opening or closing, so that it is not sent again. */
   noteTold(incident: string, state: IncidentEvent['state']): void;
-  /** All that is amiss with a target's scheduled backups now. Incidents of the codes `unsure` stay as they are. */
+  /**
+   * Reports all current problems with a target's scheduled backups. Incidents whose code is in `unsure` stay unchanged.
+   */
   reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
-  /** Why `state` may not be copied or used now: it is not the one that the target had. `null` if it may. */
+  /**
+   * Returns a refusal if `state` is not the target's known state, and so must not be copied or used. Otherwise `null`.
+   */
   whyStateGone(target: string, state: StateContract | null): Promise<Refusal | null>;
-  /** Why a target's certificates are not obtained; `null`: they are. */
+  /** Reports why a target's certificates cannot be obtained; `null` if they can. */
   reportCertificates(target: string, detail: string | null): void;
-  /** Where the adoption of a target was left unfinished; `null`: it was not. */
+  /** Reports where a target's adoption stopped unfinished; `null` if it did not. */
   reportAdoption(target: string, detail: string | null): void;
-  /** Whether the binding of a recorded target is missing now: `detail` says so, `null` that it is there. */
+  /** Reports that a recorded target's binding is missing. `detail` is `null` if the binding exists. */
   reportBinding(target: string, detail: string | null): void;
-  /** All that is amiss in the region now, with services or machines. What is not listed any more closes. */
+  /**
+   * Reports all current problems with the region's services and machines. Incidents that are no longer listed close.
+   */
   reportRegion(troubles: readonly RegionTrouble[]): void;
-  /** Why a dependency of a plan is not met now; `null` if it is. An external one is probed. */
+  /** Why a plan's dependency is not met now; `null` if it is. Probes an external dependency. */
   whyNotReady?(dependency: PlannedDependency): Promise<string | null>;
   readonly moves: MovesApi;
   readonly releases: ReleasesApi;
   readonly rollouts: RolloutsApi;
-  /** `submitBy`: from now on their commands take this way, so that they meet the checks of any other command. */
+  /**
+   * `submitBy` sets the function that submits a batch's commands, so that they pass the same checks as any other
+   * command.
+   */
   readonly batches: BatchesApi & { submitBy(submit: EngineApi['submit']): void };
   subscribe(listener: (event: EngineEvent) => void): () => void;
-  /** Stops acting after the step at hand; nothing that runs is stopped. */
+  /** Stops the engine after the current step. Running programs are not stopped. */
   stop(): Promise<void>;
 }

@@ -24,28 +24,28 @@ export interface EngineCore {
   readonly library: Library;
   readonly reader: ReaderContext;
   readonly incidents: IncidentTracker;
-  /** Without it, no disk is looked at. */
+  /** If absent, disks are not checked. */
   readonly disks?: DiskWatch;
   readonly stopped: boolean;
   readonly decide: typeof decide;
   readonly decideContinuity: typeof decideContinuity;
-  /** Reads other targets for a transaction; `null` if it asks nothing of them. */
+  /** Reads other targets for a transaction; `null` if it needs nothing from them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
   readonly releases?: { readonly book: ReleaseRegistry; readonly takeOffs: TakeOffs };
   /** Without it, every target is on the engine's own machine. */
   readonly machines?: TargetMachines;
-  /** Without it, no rule of trust is looked at. */
+  /** If absent, trust rules are not checked. */
   readonly trust?: TrustQuestions;
-  /** Without it, nothing asks whether a state is the one that its target had. */
+  /** If absent, nothing checks that a state is the target's known state. */
   readonly states?: StateQuestions;
   /** Brings the incident about the target's state up to date. */
   lookAtState?(target: string): Promise<void>;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
-  /** `MachineSilent` is no fault: it is noted, and nobody is told. */
+  /** Reports a fault. `MachineSilent` is not one: it is noted but not reported. */
   fault(fault: unknown, target: string): void;
-  /** Ports that living activations of the fleet were promised, those of one target left out. */
+  /** Ports reserved for the fleet's live activations, except those of the target `except`. */
   readonly takenPorts: (except: string | null) => readonly number[];
   /** Runs an effect. Builds and garbage collection exclude each other, so that no release in use is removed. */
   building<T>(kind: EffectKind, target: string, work: () => Promise<T>): Promise<T>;
@@ -53,15 +53,15 @@ export interface EngineCore {
   concluded(target: string): void;
   /** The target's actor has had a turn. */
   turned?(target: string): void;
-  /** The target's files are about to be deleted, as `actor` asked. */
+  /** Called before the target's files are deleted at the request of `actor`. */
   removing?(target: string, actor: string): void;
 }
 
-/** A reading of the target's machine. It throws `MachineSilent` and does not wait for one that is silent. */
+/** Reads from the target's machine. If the machine is silent, throws `MachineSilent` without waiting. */
 export const readOn = <T>({ machines }: EngineCore, target: string, ask: () => Promise<T>): Promise<T> =>
   machines?.of(target)?.read(ask) ?? ask();
 
-/** What reading evidence needs. */
+/** The dependencies for reading evidence. */
 export interface ReaderContext {
   readonly ports: FleetPorts;
   readonly options: EngineOptions;

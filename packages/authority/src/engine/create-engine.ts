@@ -138,7 +138,7 @@ export function createEngine(
       moves.turned(actors.get(target));
       releases.turned(target);
       graph.turned(targetOf(target));
-      // The observer's word may have come before the records were read.
+      // The observer's verdict may have arrived before the records were read.
       shunning.look(targetOf(target));
     },
     concluded: (target) => {
@@ -151,7 +151,7 @@ export function createEngine(
       trust.look(target);
       links.look();
       batches.changed(target);
-      // The observer's admission is what its dependents wait for.
+      // Targets that depend on the observer wait for its admission.
       if (target === options.observerTarget) for (const actor of actors.values()) actor.wake();
       for (const machine of subscriptions.machines)
         collections.collectOn(machine, (fault) => core.fault(fault, target));
@@ -270,7 +270,7 @@ export function createEngine(
     async submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>> {
       if ('transaction' in command) return takeBack(command);
       const { target } = command;
-      // One whose answer was lost may have been taken: it is begun all the same, and not only when it is repeated.
+      // The command may be stored even though the store's reply was lost. Start it now, without waiting for a retry.
       const lost = (fault: unknown): never => {
         if (actors.has(target) || options.targets().includes(target)) actorOf(target).invalidate();
         throw fault;

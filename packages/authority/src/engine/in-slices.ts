@@ -1,4 +1,4 @@
-/** Far below what may wait for the record store, so that several readers of a large fleet leave room for a commit. */
+/** Far below the record store's queue limit, so that several readers of a large fleet leave room for a commit. */
 const AT_ONCE = 250;
 
 /** `Promise.all` over every target of a fleet, a slice at a time. */

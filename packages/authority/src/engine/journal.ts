@@ -13,13 +13,13 @@ import {
 import { isFurther, replicaIn, targetOf } from '../model/replica-name.ts';
 import { type KindName, keyOf, type RecordOf } from '../records/kinds.ts';
 
-/** A record as it was read, with the generation that a change must find. */
+/** A record as read, with the generation that a compare-and-swap must match. */
 export interface Versioned<T> {
   readonly value: T;
   readonly generation: number;
 }
 
-/** Typed access to the record store. Faults of the store are thrown on, and nothing is acted on after one. */
+/** Typed access to the record store. Store faults propagate to the caller, and no action follows one. */
 export class Journal {
   readonly #store: RecordStore;
 
@@ -49,7 +49,7 @@ export class Journal {
     }
   }
 
-  /** One compare-and-swap. An uncertain answer is settled by reading the first record back before anything follows. */
+  /** One compare-and-swap. If the outcome is unknown, reads the first record back to resolve it before returning. */
   async commit(
     mutations: readonly Mutation[],
     history: readonly HistoryDraft[],
@@ -71,7 +71,7 @@ export class Journal {
 
 const PAGE = 1_000;
 
-/** The history of a further replica stands under its target. */
+/** Files the history entries of an additional replica under its target. */
 function underTarget(entry: HistoryDraft): HistoryDraft {
   if (!isFurther(entry.subject)) return entry;
   const [subject, body] = [targetOf(entry.subject), entry.body as { readonly [name: string]: Json }];

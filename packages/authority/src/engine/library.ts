@@ -5,24 +5,24 @@ import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { Journal } from './journal.ts';
 
-/** Plans and incarnations kept in memory; they never change under their digests. */
+/** Maximum number of cached plans and of cached incarnations. Both are immutable under their digests. */
 const LIBRARY_LIMIT = 4_096;
 
 /** Content-addressed documents, read once. */
 export class Library {
   readonly #journal: Journal;
   readonly #plans = new Map<Digest, AnyPlan>();
-  /** Several ask for a plan at the same time when an engine begins. */
+  /** Reads in flight. At engine startup, several callers request the same plan at once. */
   readonly #reading = new Map<Digest, Promise<AnyPlan | null>>();
   readonly #incarnations = new Map<string, SealedIncarnationRecord>();
-  /** By the state that names them: a record never changes, the next one is another. */
+  /** Keyed by the transaction state object. Records are immutable, so a changed record has a new key. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
   constructor(journal: Journal) {
     this.#journal = journal;
   }
 
-  /** A service's plan that was read before. */
+  /** A service's plan, if it is cached. */
   planAtHand(digest: Digest): Plan | null {
     return ofService(this.#plans.get(digest) ?? null);
   }
@@ -56,7 +56,7 @@ export class Library {
     return read.value;
   }
 
-  /** Every document that the records at hand name, where none of them is another than when they were looked up. */
+  /** The cached documents that these records name, or `null` if a record has changed since the lookup. */
   shelfAtHand({ state }: TransactionRecord, { admitted, stranded }: TargetRecord): Shelf | null {
     const known = this.#shelves.get(state);
     return known?.admitted === admitted && known.stranded === stranded ? known.shelf : null;
@@ -100,7 +100,7 @@ function remember<K, V>(map: Map<K, V>, key: K, value: V): void {
   if (map.size > LIBRARY_LIMIT && oldest.done !== true) map.delete(oldest.value);
 }
 
-/** The plan digests and incarnation keys that a state names, wherever in it they stand. */
+/** The plan digests and incarnation keys named anywhere in a state. */
 function referencesIn(roots: readonly unknown[]): { plans: Set<Digest>; incarnations: Set<string> } {
   const plans = new Set<Digest>();
   const incarnations = new Set<string>();

@@ -7,7 +7,7 @@ import { requesterIn } from '../records/requester.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TransactionEvent, TransactionView, WaitNote } from './api.ts';
 
-/** For people: ISO 8601 of the wall clock. Much is told of one moment, so the last is remembered. */
+/** Formats a wall-clock time as ISO 8601. Caches the last result, because many events share one moment. */
 export const isoAt = ({ wallMs }: Pick<Moment, 'wallMs'>): string => {
   if (wallMs !== last.wallMs) last = { wallMs, iso: new Date(wallMs).toISOString() };
   return last.iso;
@@ -17,7 +17,7 @@ let last = { wallMs: 0, iso: new Date(0).toISOString() };
 /** Shows a monotonic time relative to the present wall clock, which may have jumped since. */
 export const isoAtMs = (atMs: number, now: Moment): string => isoAt({ wallMs: now.wallMs + atMs - now.monotonicMs });
 
-/** A wait as people see it; its deadline is shown on the wall clock of now. */
+/** A wait, for display. Its deadline is converted using the current wall clock. */
 export function noteOf(waiting: { readonly wait: Wait; readonly since: Moment }, now: Moment): WaitNote {
   const { wait, since } = waiting;
   const until = wait.untilMs === null ? null : isoAtMs(wait.untilMs, now);
@@ -26,7 +26,9 @@ export function noteOf(waiting: { readonly wait: Wait; readonly since: Moment },
 
 type PhaseEvent = Omit<Extract<TransactionEvent, { event: 'phase' }>, 'at' | 'target' | 'transaction'>;
 
-/** The events of newly entered phases: each that ended with the time it took, each that began without one. */
+/**
+ * The events for newly entered phases. A phase that ended carries its duration, and a phase that began carries none.
+ */
 export function phaseEvents(
   before: TransactionRecord,
   after: TransactionRecord,
@@ -54,11 +56,11 @@ const ended = ({ phase, tookMs, note }: TransactionRecord['log'][number]): Phase
   note,
 });
 
-/** What people call it. */
+/** The transaction's kind, as shown to users. */
 export const kindOf = ({ request }: TransactionRecord): TransactionView['kind'] =>
   request.kind === 'up' || request.kind === 'replicate' ? 'deploy' : request.kind;
 
-/** Whom something is about, as people name it. */
+/** Splits an internal name into the target and replica number shown to users. */
 export const aboutOf = (name: string): { readonly target: string; readonly replica?: number } =>
   isFurther(name) ? { target: targetOf(name), replica: replicaIn(name) } : { target: name };
 

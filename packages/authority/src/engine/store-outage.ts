@@ -3,15 +3,15 @@ import type { IncidentRecord } from '../records/incident.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 
 /**
- * A record store that cannot be written cannot keep its own incident, and nothing else can be acted on: so that one is
- * told at once, out of memory. It opens with the second write in a row that came to nothing; the history gets it once
- * it is over.
+ * Tracks an outage of the record store. An unwritable store cannot record its own incident and blocks all other work,
+ * so this incident is published immediately from memory. It opens on the second consecutive failed write, and enters
+ * the history after the outage.
  */
 export class StoreOutage {
   #detail: string | null = null;
   #open: IncidentRecord | null = null;
 
-  /** Open, and told to be. */
+  /** The incident, once it has been opened and published. */
   get open(): IncidentRecord | null {
     return this.#open;
   }
@@ -20,7 +20,7 @@ export class StoreOutage {
     return this.#detail !== null;
   }
 
-  /** Notes a write that failed. Answers the incident if this failure opens it. */
+  /** Records a failed write. Returns the incident if this failure opens it. */
   failed(detail: string, id: () => string, openedAt: Moment): IncidentRecord | null {
     const isFirst = this.#detail === null;
     this.#detail = detail;

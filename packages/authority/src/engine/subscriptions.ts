@@ -16,10 +16,10 @@ interface Audience {
   readonly verdicts: VerdictWatch;
 }
 
-/** Takes the events of drivers and observers to the actors that they concern. */
+/** Dispatches the events of drivers and observers to the affected actors. */
 export class Subscriptions {
   readonly machines = new Set<MachinePorts>();
-  /** Of the observer that judges the fleet's services. */
+  /** True while the link to the observer of the fleet's services is down. */
   linkDown = false;
   readonly #observers = new Set<ObserverPort>();
   readonly #core: EngineCore;

@@ -13,7 +13,7 @@ export type { WaitNote };
 export interface IncarnationView {
   readonly incarnation: IncarnationKey;
   readonly role: 'admitted' | 'candidate' | 'draining';
-  /** Where the target has several. */
+  /** Set only if the target has several replicas. */
   readonly replica?: number;
   readonly expected: { readonly release: string; readonly build: string; readonly revision: string };
   readonly activation: string | null;
@@ -43,7 +43,7 @@ export interface StopView {
   readonly clearedBy: string;
 }
 
-/** A further process of the admitted activation. `detail` says how it ended, or why it cannot be seen. */
+/** An additional process of the admitted activation. `detail` says how it ended, or why it cannot be observed. */
 export interface CompanionView {
   readonly name: string;
   readonly state: 'starting' | 'running' | 'ended' | 'unknown';
@@ -78,9 +78,9 @@ export interface ReplicaView {
 export interface TargetView {
   readonly target: string;
   readonly desired: 'up' | 'down';
-  /** Where clients reach it; left out while nothing is routed. */
+  /** The URL for clients. Omitted while nothing is routed. */
   readonly url?: string;
-  /** Of the record of what is desired; 0 without one. */
+  /** The generation of the desired-state record, or 0 if there is none. */
   readonly generation?: number;
   readonly admitted: {
     readonly incarnation: IncarnationKey;
@@ -92,26 +92,26 @@ export interface TargetView {
     readonly companions?: readonly CompanionView[];
     readonly admittedAt: string;
   } | null;
-  /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
+  /** Present while `idunn down` keeps the target down. `revision` is that of the last release that served. */
   readonly down?: {
     readonly actor: string;
     readonly reason?: string;
     readonly since: string;
     readonly revision: string | null;
-    /** The region stopped it here, and no operator did. */
+    /** True if the region, not an operator, stopped the target on this machine. */
     readonly left?: true;
   };
-  /** Why its claim lets nothing of it start on this machine now. */
+  /** Why the target's claim forbids starting it on this machine now. */
   readonly away?: Refusal;
   readonly incarnations: readonly IncarnationView[];
-  /** Left out where there is one, and the binding asks for no more. */
+  /** Omitted if there is one replica and the binding asks for no more. */
   readonly replicas?: { readonly wanted: number; readonly bound: number; readonly each: readonly ReplicaView[] };
   readonly lease: {
     readonly epoch: number;
     readonly activation: string | null;
     readonly state: 'held' | 'revoked' | 'none';
   } | null;
-  /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
+  /** The workload and route drivers, with their capabilities. Omitted if all are built in. */
   readonly drivers?: {
     readonly workload: { readonly name: string; readonly provesAllProcessesGone: boolean };
     readonly route: ({ readonly name: string } & Omit<RouteCapabilities, 'protectsOpenRequests'>) | null;
@@ -119,7 +119,7 @@ export interface TargetView {
   };
   readonly route: {
     readonly endpoint: string;
-    /** The path prefixes that the proxy serves it under; left out when there are none. */
+    /** The path prefixes under which the proxy serves the route. Omitted if there are none. */
     readonly prefixes?: readonly string[];
     readonly members: readonly { readonly incarnation: IncarnationKey; readonly backend: string }[];
     /** Members that get no requests, because their process does not listen; left out when there are none. */
@@ -128,7 +128,7 @@ export interface TargetView {
       readonly backend: string;
       readonly because: string;
     }[];
-    /** What TLS is served with; empty without. `expiresAt` is `null` while none could be read. */
+    /** The TLS certificates, empty without TLS. `expiresAt` is `null` while no certificate could be read. */
     readonly certificates: readonly {
       readonly file: string;
       readonly names: readonly string[];
@@ -136,11 +136,13 @@ export interface TargetView {
     }[];
   } | null;
   readonly static: StaticView | null;
-  /** How what is admitted makes room for the next, with the reason of an outage by design; `null` before. */
+  /**
+   * How the admitted release is replaced, including the reason for any planned outage. `null` if nothing is admitted.
+   */
   readonly rollout: RolloutContract | null;
   /** The rollout that is under way; left out where none is. */
   readonly staged?: RolloutView;
-  /** Who asked for what is desired, `null` before the first time. */
+  /** Who requested the desired state, or `null` before the first request. */
   readonly asked: {
     readonly actor: string;
     readonly ref: string | null;
@@ -157,7 +159,7 @@ export interface TargetView {
     readonly migration?: MigrationView;
   } | null;
   readonly queued: readonly { readonly transaction: string; readonly actor: string; readonly since: string }[];
-  /** `lastFailure`: why the restart before the next attempt was aborted. */
+  /** `lastFailure`: why the previous restart attempt was aborted. */
   readonly continuity: {
     readonly streak: number;
     readonly nextAttemptAt: string | null;

@@ -4,7 +4,7 @@ import type { OtherMachine } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { RunningHub } from './hub.ts';
 
-/** The daemon's way to the other machines. */
+/** The daemon's access to the other machines. */
 export class Agents {
   /** `null` until the fleet has `[machines]` or a machine record. */
   running: RunningHub | null = null;
@@ -18,7 +18,7 @@ export class Agents {
     this.#welcome = welcome;
   }
 
-  /** It listens when this answers, unless the address cannot be had yet. */
+  /** The hub is listening when this resolves, unless its address is not available yet. */
   static async open(context: DaemonContext): Promise<Outcome<Agents>> {
     const key = await context.keyring.admit(OBSERVER_TARGET);
     if (!key.ok) return key;
@@ -28,7 +28,7 @@ export class Agents {
     return ok(agents);
   }
 
-  /** Takes up `[machines]` as it was last read. */
+  /** Applies `[machines]` as last read. */
   async follow(): Promise<void> {
     const { fleet, machines } = this.#context;
     if (this.running === null && (fleet.last.fleet.machines !== undefined || machines.entries().length > 0)) {
@@ -41,7 +41,7 @@ export class Agents {
     await this.running?.listener.follow();
   }
 
-  /** `null` for every name without a machine record: that is the daemon's own machine. */
+  /** Returns `null` for a name without a machine record, which means the daemon's own machine. */
   at(name: string): RemotePorts | null {
     return this.#context.machines.entry(name) === null ? null : (this.running?.portsOf(name) ?? null);
   }

@@ -6,7 +6,7 @@ import { shownOf } from '../attendant/attended-view.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from './hosts.ts';
 
-/** A status shows no readings rather than wait for a link that was just cut. */
+/** After this timeout a status omits the readings, so that it does not wait for a link that just went down. */
 const PATIENCE_MS = 500;
 
 /** The last readings of the attended programs on other machines, by target. */
@@ -28,7 +28,10 @@ export async function attendedElsewhere(
   return found;
 }
 
-/** From the plan, so that a silence does not change it. Of two users only the agent knows whose turn it is. */
+/**
+ * Derived from the plan, so that it stays the same while the machine is silent. `null` if the plan has two users,
+ * because only the agent knows which one is in use.
+ */
 export function plannedUser(plan: Plan | undefined): NonNullable<TargetStatus['runsAs']> | null {
   const [user, second] = plan?.launch.identity?.users ?? [];
   if (plan === undefined || user === undefined || second !== undefined) return null;

@@ -8,10 +8,10 @@ const check = (name: string, verdict: DoctorCheck['verdict'], detail: string, re
   remedy,
 });
 
-/** A removed machine that no target names is only in `idunn machine list`. */
+/** False for a removed machine without targets, which appears only in `idunn machine list`. */
 export const isInUse = ({ state, targets }: MachineAnswer): boolean => state !== 'removed' || targets.length > 0;
 
-/** What `idunn doctor` says of the machines with an agent; nothing in a fleet that has none. */
+/** The `idunn doctor` checks for machines with an agent. Empty if the fleet has none. */
 export function machineChecks(list: MachineList | undefined, nowMs: number): DoctorCheck[] {
   if (list === undefined) return [];
   const machines = list.machines.filter(isInUse);

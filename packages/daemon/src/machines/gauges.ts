@@ -1,7 +1,10 @@
 import type { MachineList } from '@idunn/client';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-/** Answers what sets them before a scrape. A machine that is invited or removed has no sample. */
+/**
+ * Registers the machine metrics, and returns a function that sets them before a scrape. Invited and removed machines
+ * have no sample.
+ */
 export function machineGauges(registry: Registry): (list: MachineList | undefined, nowMs: number) => void {
   const registers = [registry];
   const gaugeOf = (name: string, help: string) => new Gauge({ name, help, labelNames: ['machine'], registers });

@@ -30,7 +30,7 @@ export class RunningHub {
 
   readonly #log = (line: string): void => this.#context.log.info({ part: 'hub' }, line);
 
-  /** The same object for each name, for ever. */
+  /** Always returns the same object for a given name. */
   portsOf(name: string): RemotePorts {
     const known = this.#ports.get(name);
     if (known !== undefined) return known;
@@ -53,13 +53,16 @@ export class RunningHub {
     return ports;
   }
 
-  /** By the wall clock; `null` if this daemon has not heard it. */
+  /** When the machine was last heard, by the wall clock. `null` if this daemon has never heard it. */
   heardAtMs(name: string): number | null {
     const atMs = this.hub.heardAtMs(name);
     return atMs === null ? null : this.wallMsOf(atMs);
   }
 
-  /** The offset is kept until the wall clock is set, so that one moment reads the same each time. */
+  /**
+   * Converts monotonic time to wall time. The offset changes only when the wall clock jumps, so a given moment converts
+   * consistently.
+   */
   wallMsOf(monotonicMs: number): number {
     const { clock } = this.#context.machine;
     const offsetMs = clock.wallMs() - clock.monotonicMs();

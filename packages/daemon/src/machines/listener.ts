@@ -10,7 +10,7 @@ const PEM_LIMIT_BYTES = 256 * 1024;
 export const urlOf = ({ url, listen, cert_file }: MachinesSettings): string =>
   url ?? `${cert_file === undefined ? 'ws' : 'wss'}://${listen}`;
 
-/** Listens where `[machines]` says now. What fails is tried again for ever, because a VPN may come up late. */
+/** Listens on the address currently set in `[machines]`. Retries failures forever, because a VPN may come up late. */
 export class HubListener {
   /** Why it does not listen. */
   problem: Refusal | null = null;
@@ -26,7 +26,7 @@ export class HubListener {
     this.#accept = accept;
   }
 
-  /** Takes up fleet.toml as it was last read. */
+  /** Applies fleet.toml as last read. */
   follow(): Promise<void> {
     this.#working = this.#working.then(() => this.#follow());
     return this.#working;

@@ -9,7 +9,7 @@ export const remoteLogs = (remote: RemotePorts, ids: Ids): LogReader => ({
   read: (target, asked, signal) => pages(remote, target, ids.fresh('log'), asked, signal),
 });
 
-/** The next page is asked for only when this one is taken, so a slow reader fills no queue. */
+/** Requests the next page only after the current one is consumed, so a slow reader fills no queue. */
 async function* pages(
   { upkeep }: RemotePorts,
   target: string,

@@ -9,7 +9,7 @@ import type { Agents } from './agents.ts';
 import type { MachineRecord } from './record.ts';
 import { whyMachineRefuses } from './refusals.ts';
 
-/** Removed ones count too. */
+/** Maximum number of machine records, including removed machines. */
 const MACHINES_LIMIT = 1_000;
 
 const hubCode = () => import('./hub.ts');
@@ -17,7 +17,7 @@ const instant = (ms: number | null): string | null => (ms === null ? null : new 
 const not = (code: Code, reason: string, remedy?: string) =>
   refused(refusal(code, reason, remedy === undefined ? {} : { remedy }));
 
-/** `idunn machine`, and what a status shows of machines. Nothing here waits for one. */
+/** Implements `idunn machine` and the machine fields of a status. Never waits for a machine. */
 export function machineParts(
   context: DaemonContext,
   agents: Agents,
@@ -59,7 +59,7 @@ export function machineParts(
       const { code, invitation } = makeJoinCode(ids, clock);
       const invited = (was: MachineRecord | null): MachineRecord | null => {
         if (was?.removed === null && was.publicKey !== null) return null;
-        // I1: while a target is there, it stays removed until the same agent has joined again.
+        // I1: while the machine still has a target, it stays removed until the same agent joins again.
         const isHeld = was?.removed?.destroyed === false && was.signers.some((one) => isOn(name, one.target));
         if (isHeld) return { ...was, actor: by.actor, invitation };
         const signers = was === null || was.removed?.destroyed === true ? [] : was.signers;

@@ -32,10 +32,12 @@ const machineRecord = z.strictObject({
       }),
     })
     .nullable(),
-  /** By the wall clock. It is written when the machine falls silent, and cleared when it is back. */
+  /**
+   * When the machine was last heard, by the wall clock. Written when it goes silent, and cleared when it reconnects.
+   */
   heardAtMs: z.number().nullable(),
   removed: z.strictObject({ destroyed: z.boolean() }).nullable(),
-  /** The public signers of the targets that were planned for it, newest first. The observer is told of them. */
+  /** The public signer keys of the targets planned for this machine, newest first. They are sent to the observer. */
   signers: z
     .array(z.strictObject({ target: z.string(), keyId: z.string(), publicKey: z.string(), sinceMs: z.number() }))
     .readonly(),

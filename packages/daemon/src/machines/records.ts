@@ -3,7 +3,10 @@ import { type HistoryDraft, type RecordStore, type RecordValue, StoreFault } fro
 import type { Greeting, MachineRegistry } from '@idunn/machine';
 import { MACHINE_KIND, type MachineRecord } from './record.ts';
 
-/** Of one target on one machine. An agent that lost a signer makes another, while a program still has the first. */
+/**
+ * Signers kept per target and machine. An agent that lost a signer creates a new one, while a program may still use the
+ * old one.
+ */
 const SIGNERS_KEPT = 2;
 
 type Signer = MachineRecord['signers'][number];
@@ -36,7 +39,10 @@ export class MachineRecords implements MachineRegistry {
     return [...this.#byName.values()];
   }
 
-  /** One change at a time, each from the record as it is then. `null` writes nothing. Answers whether it wrote. */
+  /**
+   * Applies changes serially, each to the latest record. If `nextOf` returns `null`, writes nothing. Returns whether it
+   * wrote.
+   */
   change(
     name: string,
     nextOf: (record: MachineRecord | null) => MachineRecord | null,
@@ -83,7 +89,10 @@ export class MachineRecords implements MachineRegistry {
     return all.toSorted((a, b) => b.sinceMs - a.sinceMs);
   }
 
-  /** Durable before the plan is, so that the observer can be told of it while the machine is silent. */
+  /**
+   * Records the signer before the plan is stored, so that the observer can get the key even while the machine is
+   * silent.
+   */
   async noteSigner(name: string, target: string, { keyId, publicKey }: Pick<Signer, 'keyId' | 'publicKey'>) {
     await this.change(name, (record) => {
       const own = record?.signers.filter((one) => one.target === target) ?? [];
@@ -93,7 +102,7 @@ export class MachineRecords implements MachineRegistry {
     });
   }
 
-  /** The machines that a target was ever planned for, since its last removal. */
+  /** The machines that a target has been planned for since it was last removed. */
   visitedBy(target: string): readonly string[] {
     return this.entries().flatMap(({ name, signers }) => (signers.some((one) => one.target === target) ? [name] : []));
   }

@@ -11,11 +11,11 @@ export function notAttached(machine: string): Refusal {
 /** The refusal that a call to another machine threw; `null` for any other fault. */
 export function refusalOfAgent(fault: unknown): Refusal | null {
   if (fault instanceof MachineSilent) return notAttached(fault.machine);
-  // By shape, because a fleet without other machines does not load the class.
+  // Check the shape instead of the class, which a single-machine fleet does not load.
   return fault instanceof Error && 'refusal' in fault ? (fault.refusal as Refusal) : null;
 }
 
-/** For `catch`. */
+/** A `catch` handler that converts an agent's fault into a refusal, and rethrows any other fault. */
 export function asRefused(fault: unknown): Outcome<never> {
   const why = refusalOfAgent(fault);
   if (why === null) throw fault;

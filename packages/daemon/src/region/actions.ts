@@ -11,7 +11,9 @@ import { type RegionNews, tell } from './news.ts';
 import { withoutSection } from './section.ts';
 import { LAST_COPY_MS } from './site.ts';
 
-/** One action of a command. What changes anything is entered in this machine's history. */
+/**
+ * Performs one action of a region command. Every action that changes something is recorded in this machine's history.
+ */
 export async function act(
   deps: RegionDeps,
   slot: MembershipSlot,
@@ -128,7 +130,10 @@ function planned(moves: Outcome<readonly PlannedMove[]>): Outcome<RegionMoves> {
   return ok({ schema: 'idunn.region-moves/v1', moves: moves.value.map((one) => ({ ...one, ...nothingYet })) });
 }
 
-/** While `[region]` stands the command can be repeated, so only the keys, which a repeat needs, go after it. */
+/**
+ * Leaves the region. The command can be retried while `[region]` is in fleet.toml. So only the keys, which a retry
+ * needs, are deleted after that section.
+ */
 async function leave(
   { context }: RegionDeps,
   slot: MembershipSlot,
@@ -160,7 +165,9 @@ async function leave(
   return left;
 }
 
-/** Deletes the keys of a leave that died after it had written fleet.toml. Answers the name that has left. */
+/**
+ * Deletes the keys left by a leave that crashed after writing fleet.toml. Returns the name of the machine that left.
+ */
 async function finishLeave({ context }: RegionDeps, asked: string | null): Promise<string | null> {
   const { state } = context.directories;
   const machine = context.fleet.last.fleet.region === undefined ? await readLeft(state) : null;

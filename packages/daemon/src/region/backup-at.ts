@@ -96,7 +96,7 @@ export async function backUpMoment(
   return ok({ schema: 'idunn.region-backup/v1', service, at: takenAt, file, bytes, stores });
 }
 
-/** It says which schema the data has, so that a build that does not accept it is not started on it. */
+/** The package's plan. It names the data's schema, so that no incompatible build is started on the data. */
 async function planOf(bucket: BlobBucket, service: string, release: Digest): Promise<Outcome<Plan>> {
   const key = PACKAGE_KEYS.manifest(service, release);
   const object = required(key, await bucket.get(key));

@@ -18,7 +18,7 @@ const invitationSchema = z.object({
 /** All that a machine needs to join. */
 export type Invitation = z.infer<typeof invitationSchema>;
 
-/** It tells a code that was cut or mistyped, which would otherwise show as a wrong key much later. */
+/** A checksum that detects a truncated or mistyped code, which would otherwise show as a wrong key much later. */
 const checkOf = (body: string): string => createHash('sha256').update(body).digest('hex').slice(0, 8);
 
 export function codeOf(invitation: Invitation): string {
@@ -26,7 +26,7 @@ export function codeOf(invitation: Invitation): string {
   return `${PREFIX}${body}.${checkOf(body)}`;
 }
 
-/** Finds the code in pasted text, whatever stands around it and wherever its lines were broken. */
+/** Finds the code in pasted text, ignoring surrounding text and line breaks. */
 export function readCode(text: string): Outcome<Invitation> {
   const invalid = (because: string): Outcome<never> => refused(refusal('region-code-invalid', because));
   const joined = text.replaceAll(/[\s\p{Cf}]/gu, '');

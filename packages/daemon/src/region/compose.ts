@@ -18,11 +18,11 @@ import { applicantOf, bucketSettings, LAST_COPY_MS } from './site.ts';
 import { createTraffic } from './traffic.ts';
 import { OwnTroubles } from './troubles.ts';
 
-/** How long a command waits for what the engines write by themselves. */
+/** How long a command waits for the engines' background writes. */
 const WRITTEN_WITHIN_MS = 10_000;
 const LOOK_MS = 50;
 
-/** Puts this machine's part in a region together. It reads files of this machine, and asks no bucket. */
+/** Wires this machine's membership in a region. Reads only local files, and makes no request to the bucket. */
 export async function composeRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
   const { context, drivers, engine } = deps;
   const { clock, timers, ids } = context.machine;
@@ -45,7 +45,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   const local = createServices({ engine, sealPackage: (service, release) => packages.local(service, release) });
   const services: Services = {
     ...local,
-    // Side by side, so that nothing delays the fence.
+    // Run both concurrently, so that nothing delays the fence.
     leave: async (service) => (await Promise.all([local.leave(service), packages.handOver(service)]))[0],
   };
   const traffic = createTraffic({
@@ -87,7 +87,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   });
   const install: typeof copies.install = async (service, request) => {
     const installed = await copies.install(service, request);
-    // Requests wait for a service that runs, and its arrival records the state anyway.
+    // Skip the record for a running service: requests are waiting, and its arrival records the state anyway.
     const runs = region.claims().some((claim) => claim.service === service && claim.wanted === 'running');
     const kept = installed.ok && !runs ? (await packages.storesOf(service))?.state : null;
     if (!kept) return installed;
@@ -132,17 +132,17 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   region.watch(() => {
     if (isStopped) return;
     const view = answerOf(region.view());
-    // Status lists the incidents of targets and of the fleet. A machine is no target.
+    // Status lists only incidents of targets and of the fleet, so report a machine's troubles under the fleet.
     const isService = (subject: string): boolean => view.services.some(({ service }) => service === subject);
     engine.reportRegion(view.troubles.map((one) => (isService(one.subject) ? one : { ...one, subject: WHOLE_FLEET })));
   });
   region.subscribe((event) => {
-    // `[region.end]` counts from when it is written.
+    // Reload fleet.toml, so that `[region.end]` takes effect as soon as it is written.
     if (event.event === 'machine-silent') void context.fleet.read();
     void tell(deps, newsOf(event));
   });
 
-  /** Services that are down here, of which the others still believe that they run, and would start them. */
+  /** Services that are down here but whose claim still says `running`. Other members would start them. */
   const untold = (): string[] =>
     region
       .claims()

@@ -19,7 +19,7 @@ const bad = (check: string, { reason, remedy }: Pick<Refusal, 'reason' | 'remedy
   remedy,
 });
 
-/** Tries the bucket and the way to every other router. */
+/** Tests the bucket and the connection to every other router. */
 export async function regionChecks(
   { context }: RegionDeps,
   membership: RegionMembership,
@@ -36,7 +36,10 @@ export async function regionChecks(
   ];
 }
 
-/** Right behind a proxy on every machine, and otherwise what `idunn init` wrote and nobody changed. */
+/**
+ * Notes routes that listen on loopback. That is correct if every machine has a proxy in front, and otherwise a leftover
+ * default of `idunn init`.
+ */
 function loopbackChecks({ bindings }: Fleet): DoctorCheck[] {
   const remedy = 'Unless each machine has a proxy in front, set route.listen.host to "0.0.0.0" and run idunn up.';
   return [...bindings.values()].flatMap(({ binding: { target, route, region } }) =>
@@ -47,7 +50,7 @@ function loopbackChecks({ bindings }: Fleet): DoctorCheck[] {
 }
 
 function settingsCheck(running: RegionSettings, written: RegionSettings | undefined): DoctorCheck {
-  // These three are read whenever they are needed.
+  // Ignore `end`, `scale` and `rebalance`, which are reread on each use.
   const atStart = (settings?: RegionSettings): string =>
     JSON.stringify({ ...settings, end: 0, scale: 0, rebalance: 0 });
   return atStart(running) === atStart(written)

@@ -33,13 +33,13 @@ type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 
 interface Wish extends Pick<BucketSettings, 'url' | 'credentials'> {
   readonly name: string;
-  /** `null`: this machine makes the region. */
+  /** `null` if this machine creates the region. */
   readonly key: RegionKey | null;
 }
 
 /**
- * Makes this machine a member, and writes `[region]`. Everything is tested before anything is written. A repeat
- * finishes it from any step: the keys come first, then the member's record, and fleet.toml last.
+ * Makes this machine a member, and writes `[region]`. Tests everything before writing anything. A retry resumes from
+ * any step: the keys are written first, then the member's record, and fleet.toml last.
  */
 export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
   const { fleet } = await context.fleet.read();
@@ -97,7 +97,7 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   return ok({ schema: 'idunn.region-joined/v1', ...where, tested: tested.value, code: code.value });
 }
 
-/** The code by which another machine joins. */
+/** Creates the code with which another machine joins. */
 export async function invite(context: DaemonContext, settings: RegionSettings): Promise<Outcome<string>> {
   const { name, bucket, credentials } = settings;
   const key = await readRegionKey(context.directories.state);
@@ -129,7 +129,7 @@ async function keepKeys(state: string, { credentials, key }: Wish, isMember: boo
     if (!written.ok) return written;
   }
   const present = await readRegionKey(state);
-  // A member's key may be newer than that of an old code.
+  // An existing member keeps its key, which may be newer than the one in an old code.
   if (present.ok && (key === null || isMember)) return present;
   return writeRegionKey(state, key ?? createRegionKey());
 }

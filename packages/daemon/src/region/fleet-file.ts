@@ -6,11 +6,11 @@ import { type FleetDocument, parseFleet } from '@idunn/release';
 export interface FleetFileChange {
   readonly file: string;
   readonly fleet: FleetDocument['fleet'];
-  /** Replaces the file whole, with its owner and mode. A link to it stays a link. */
+  /** Replaces the file atomically, keeping its owner and mode. A symlink to it stays a symlink. */
   write(): Promise<Outcome<'written'>>;
 }
 
-/** Checks what fleet.toml would be after a change of its text. */
+/** Applies `change` to the text of fleet.toml and validates the result, without writing it yet. */
 export async function changeFleetFile(
   directory: string,
   change: (text: string) => string,
@@ -38,7 +38,7 @@ async function put(link: string, text: string): Promise<Outcome<'written'>> {
       await handle.writeFile(text);
       await handle.sync();
     }
-    // Only root may give a file away; anybody else's is their own already, or root's.
+    // Only root can change the owner. For any other user, the file already belongs to that user or to root.
     await chown(next, uid, gid).catch(() => undefined);
     await chmod(next, mode & 0o777);
     await rename(next, file);

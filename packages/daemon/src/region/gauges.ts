@@ -4,11 +4,11 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 
 export interface RegionGauges {
   hear(event: DeepReadonly<RegionEventAnswer>): void;
-  /** Once before each scrape. `logs`: the files of SQLite's logs that are guarded here, by service. */
+  /** Called once before each scrape. `logs`: the SQLite write-ahead log files guarded on this machine, by service. */
   read(view: DeepReadonly<RegionAnswer> | null, logs: ReadonlyMap<string, readonly string[]>): void;
 }
 
-/** Outside a region none of them has a value. */
+/** Outside a region these metrics have no samples. */
 export function regionGauges(registry: Registry): RegionGauges {
   const all: Gauge[] = [];
   const gaugeOf = (name: string, help: string, label: string): ((of: string, value: number | null) => void) => {

@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 /** 32 random bytes in base64url. */
 export type RegionKey = string;
 
-/** Older keys stay, so that what they sealed can be opened until its home has sealed it anew. */
+/** Older keys are kept, so that data sealed with them stays readable until its home reseals it. */
 const KEYS_KEPT = 8;
 
 const fileIn = (state: string): string => join(state, 'keys', 'region');
@@ -15,7 +15,7 @@ export const createRegionKey = (): RegionKey => randomBytes(32).toString('base64
 
 export const isRegionKey = (text: string): boolean => /^[\w-]{43}$/.test(text);
 
-/** The keys that this machine has had, the present one first; empty when there is none that can be read. */
+/** This machine's region keys, the current one first. Empty if none can be read. */
 export async function readRegionKeys(state: string): Promise<readonly RegionKey[]> {
   const text = await readFile(fileIn(state), 'utf8').catch(() => '');
   return text.split(/\r?\n/).filter(isRegionKey);
@@ -27,7 +27,7 @@ export async function readRegionKey(state: string): Promise<Outcome<RegionKey>> 
   return key === undefined ? unusable(`${fileIn(state)} holds no region key.`) : ok(key);
 }
 
-/** Makes the first of `newest` the present key, durably. */
+/** Durably makes the first of `newest` the current key. */
 export async function writeRegionKey(state: string, ...newest: readonly RegionKey[]): Promise<Outcome<'written'>> {
   if (!newest.every(isRegionKey)) return unusable('That is not a region key.');
   const file = fileIn(state);
@@ -46,7 +46,7 @@ export async function writeCredentials(state: string, text: string): Promise<Out
   return written.kind === 'durable' ? ok('written') : refused(refusal('files-unusable', `${file}: ${written.because}`));
 }
 
-/** It tells the keys of a leave that was interrupted from those of a `[region]` that was deleted by mistake. */
+/** A marker that distinguishes keys left by an interrupted leave from keys whose `[region]` was deleted by mistake. */
 const leftFileIn = (state: string): string => join(state, 'keys', 'region-left');
 
 export async function noteLeft(state: string, machine: string): Promise<Outcome<'written'>> {
@@ -55,22 +55,22 @@ export async function noteLeft(state: string, machine: string): Promise<Outcome<
   return written.kind === 'durable' ? ok('written') : refused(refusal('files-unusable', `${file}: ${written.because}`));
 }
 
-/** The name under which this machine has left, until its keys are deleted. */
+/** The name under which this machine left the region. Available until its keys are deleted. */
 export const readLeft = (state: string): Promise<string | null> =>
   readFile(leftFileIn(state), 'utf8').catch(() => null);
 
 export const forgetLeft = (state: string): Promise<void> => rm(leftFileIn(state), { force: true });
 
-/** Deletes the region's keys, and the bucket's where Idunn keeps it. */
+/** Deletes the region's keys, and the bucket's credentials if Idunn stores them. */
 export async function forgetRegionKeys(state: string): Promise<void> {
   for (const file of [credentialsFileIn(state), fileIn(state), leftFileIn(state)]) await rm(file, { force: true });
 }
 
-/** A key for one purpose, from which neither the region key nor that of another purpose follows. */
+/** Derives a key for one purpose. It reveals neither the region key nor the key of another purpose. */
 export const derivedKey = (key: RegionKey, purpose: string): Buffer =>
   Buffer.from(hkdfSync('sha256', Buffer.from(key, 'base64url'), '', `idunn.region/${purpose}`, 32));
 
-/** What the routers sign with, as 32 bytes in base64. It opens no secret. */
+/** The routers' signing key, as 32 bytes in base64. It cannot decrypt any secret. */
 export const routerKey = (key: RegionKey): string => derivedKey(key, 'routers').toString('base64');
 
 const unusable = (reason: string): Outcome<never> => refused(refusal('region-key-unusable', reason));

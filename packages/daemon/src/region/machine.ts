@@ -19,7 +19,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
         const isRegional = fleet.last.fleet.bindings.get(target)?.binding.region !== undefined;
         if (isRegional && claims().some(({ service, wanted }) => service === target && wanted !== 'removed')) continue;
         const admitted = await admittedDossier(store, target);
-        // One that is down still has its data here.
+        // A target that is down still has its data here.
         if (!isRegional || admitted !== null) ownServices += 1;
         if (admitted !== null && admitted.plan.region === undefined) {
           reservedBytes += admitted.plan.launch.limits.memoryBytes ?? 0;
@@ -36,7 +36,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
   };
 }
 
-/** Each is read from fleet.toml as it was last read, so none needs a new daemon. */
+/** The getters use fleet.toml as last read, so changing these options needs no daemon restart. */
 export function optionsOf(context: DaemonContext, self: Applicant): RegionOptions {
   const settings = () => context.fleet.last.fleet.region;
   return {

@@ -17,7 +17,7 @@ export interface RegionDeps {
   readonly emit: (event: DeepReadonly<RegionEventAnswer>) => void;
 }
 
-/** The daemon's place for its membership, as a join and a leave change it. */
+/** Holds the daemon's current membership, which a join or a leave replaces. */
 export interface MembershipSlot {
   membership(): Outcome<RegionMembership>;
   inTurn<T>(change: () => Promise<T>): Promise<T>;
@@ -25,9 +25,9 @@ export interface MembershipSlot {
   close(): Promise<void>;
 }
 
-/** This machine's part in a region, put together. */
+/** The components of this machine's membership in a region. */
 export interface RegionMembership {
-  /** As they were when it was put together. */
+  /** The settings at the time the membership was created. */
   readonly settings: RegionSettings;
   readonly region: Region;
   readonly bucket: S3Bucket;
@@ -35,16 +35,19 @@ export interface RegionMembership {
   readonly packages: PackageService;
   readonly traffic: RegionTraffic;
   view(): DeepReadonly<RegionAnswer>;
-  /** Reads the bucket and asks the routers first. */
+  /** Like `view`, but reads the bucket and queries the routers first. */
   look(): Promise<DeepReadonly<RegionAnswer>>;
-  /** Takes back what the copiers said a person must know of a service. */
+  /** Clears the alarms that the copiers raised for a service. */
   dismissAlarms(service: string): void;
-  /** The files of SQLite's logs, for each service whose home this is. */
+  /** The SQLite write-ahead log files of each service whose home is this machine. */
   logs(): Promise<ReadonlyMap<string, readonly string[]>>;
   start(): Promise<void>;
-  /** Waits a few seconds at most until the others can see this machine. */
+  /** Waits, for a few seconds at most, until the other members can see this machine. */
   firstBeat(): Promise<void>;
-  /** The fleet goes down: lets the claims say so, stores what is left, and ends the copiers. */
+  /**
+   * Called when the fleet goes down. Waits for the claims to record that, uploads the remaining data, and ends the
+   * copiers.
+   */
   end(): Promise<void>;
   stop(): Promise<void>;
 }

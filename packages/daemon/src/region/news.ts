@@ -15,7 +15,10 @@ export function newsOf({ event, ...body }: RegionEvent): RegionNews {
   return { kind: `region.${event}`, subject: 'service' in body ? body.service : WHOLE_FLEET, body };
 }
 
-/** Enters what has happened in the history, and sends it as an event. It has happened whether that works or not. */
+/**
+ * Records a region event in the history and publishes it. A failed write is only logged, because the event has already
+ * happened.
+ */
 export async function tell({ context, emit }: RegionDeps, news: RegionNews, by: Requester = IDUNN): Promise<void> {
   const atMs = context.machine.clock.wallMs();
   const entry = askedEntry(by, { ...news, atMs });

@@ -22,12 +22,12 @@ export interface PackageService extends RegionPackages {
   stop(): Promise<void>;
   /** Exchanges secrets, certificates and the region key with the bucket now. */
   refresh(): Promise<void>;
-  /** The service is leaving: stores what has changed of its secrets. Whatever comes of that, it answers soon. */
+  /** Uploads the changed secrets of a service that is leaving. Returns quickly, whether or not that succeeds. */
   handOver(service: string): Promise<void>;
   troubles(): readonly Trouble[];
   /** Gives every member that has not left a new region key. */
   rekey(): Promise<Outcome<Rekeyed>>;
-  /** Told when the routers are to use another region key. */
+  /** Calls `listener` when the routers must switch to a new region key. */
   onRekey(listener: (key: RegionKey) => void): void;
 }
 
@@ -42,7 +42,7 @@ export function createPackages(options: PackagesOptions): PackageService {
   const inTurn: InTurn = (service, work) => lanes(service, () => orNotKept(work));
   const keeper = new PackageKeeper(options, inTurn);
 
-  /** The secrets that are here will do while the bucket is away (I9). */
+  /** While the bucket is unreachable, the local secrets are sufficient (I9). */
   async function takeSecrets(service: string): Promise<Outcome<unknown>> {
     const known = await readCarried(state, service);
     const isOwn = isHome(options, service) && known?.bundle.stamp === claimOf(options, service)?.stamp;
@@ -92,7 +92,7 @@ export function createPackages(options: PackagesOptions): PackageService {
     troubles: keeper.troubles,
     onRekey: keeper.key.onRekey,
     async rekey() {
-      // By then every member has listed the bucket.
+      // The routers switch only after every member has had time to list the bucket.
       const changed = await inTurn(KEY_CHANGE, () => changeKey(options, clock.wallMs() + LIST_MS + 5_000));
       if (changed.ok) await keeper.lookAtAll();
       return changed;
@@ -100,7 +100,7 @@ export function createPackages(options: PackagesOptions): PackageService {
   };
 }
 
-/** Of what services need, what this machine lacks. A root daemon creates missing users by itself. */
+/** The services' needs that this machine lacks. A root daemon creates missing users itself. */
 export function lacking({ interpreters, users }: Pick<Needs, 'interpreters' | 'users'>): readonly string[] {
   const isHere = (need: string): boolean =>
     need === architectureNeed(process.arch) || findProgram(basename(need), dirname(need)) !== null;

@@ -1,15 +1,15 @@
-// A table in the text of fleet.toml. Everything else in the file stays as the user wrote it.
+// Edits one table in the text of fleet.toml. The rest of the file stays as the user wrote it.
 
-/** The keys that `init` and `join` own. `null` takes a key out. */
+/** The keys that `init` and `join` manage. `null` removes a key. */
 export type SectionValues = Readonly<Record<string, string | readonly string[] | null>>;
 
 const HEADER = /^\s*\[/;
 const REGION_OR_BELOW = /^\s*\[+\s*region\s*[.\]]/;
 
-/** Each line with its own ending. */
+/** Splits into lines, keeping each line's ending. */
 const linesOf = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+$/g) ?? [];
 
-/** Sets keys of a table, and adds it where it is missing. A line that says so already is left alone. */
+/** Sets keys of a table, and adds the table if it is missing. A line that already has the value is unchanged. */
 export function withSection(text: string, values: SectionValues, table = 'region'): string {
   const header = new RegExp(String.raw`^\s*\[\s*${table}\s*\]`);
   const end = text.includes('\r\n') ? '\r\n' : '\n';
@@ -41,7 +41,7 @@ export function withSection(text: string, values: SectionValues, table = 'region
   return lines.join('');
 }
 
-/** Takes `[region]` and the tables beneath it out. Comments above the next table belong to that one, and stay. */
+/** Removes `[region]` and its subtables. Comments directly above the next table belong to that table, and are kept. */
 export function withoutSection(text: string): string {
   const kept: string[] = [];
   let trailing: string[] | null = null;

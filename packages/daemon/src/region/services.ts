@@ -8,11 +8,11 @@ export interface ServicesDeps {
   readonly sealPackage: (service: string, release: Digest) => Promise<Outcome<SealedPlan>>;
 }
 
-/** This machine's authority, as the region's claims need it. */
+/** Adapts this machine's engine to the `Services` port of the region's claims. */
 export function createServices({ engine: { moves }, sealPackage }: ServicesDeps): Services {
-  /** What the next arrival of a service starts without looking at the package again. */
+  /** Prepared releases by service. The next arrival starts one without reading its package again. */
   const prepared = new Map<string, { readonly release: Digest; readonly subject: Deployable }>();
-  /** Counts the leaves of each service, so that one also ends an arrival that is still sealing. */
+  /** Counts each service's leaves, so that a leave also cancels an arrival that is still sealing. */
   const leaves = new Map<string, number>();
   const seal = (service: string, release: Digest): Promise<Outcome<Deployable>> =>
     moves.prepare(service, () => sealPackage(service, release));
@@ -55,6 +55,9 @@ export function createServices({ engine: { moves }, sealPackage }: ServicesDeps)
   };
 }
 
-/** A record store that fails says nothing about what was begun; the region asks again. */
+/**
+ * Converts a store fault into `intake-uncertain`, because the operation may or may not have started. The region
+ * retries.
+ */
 export const answered = <T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> =>
   work().catch((fault: unknown) => refused(refusal('intake-uncertain', String(fault))));

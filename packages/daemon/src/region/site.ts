@@ -1,4 +1,4 @@
-// What the region's parts are made from on this machine.
+// Derives the settings of the region's components on this machine.
 import { ec2Identity, machineIdentity } from '@idunn/drivers/machine-end';
 import type { BucketSettings } from '@idunn/drivers/s3';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -6,12 +6,12 @@ import type { Applicant } from '@idunn/region';
 import type { BucketAccess, RegionSettings } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
-/** How long copiers that are ended for good may take to store what is left. */
+/** How long copiers that are stopped permanently may take to upload their remaining data. */
 export const LAST_COPY_MS = 20_000;
 
 type OnMachine = { readonly machine: Pick<DaemonContext['machine'], 'account'> };
 
-/** AWS's own variable names another metadata service than EC2's. */
+/** AWS's standard environment variable overrides the address of the EC2 metadata service. */
 export function metadataOf({ machine }: OnMachine): { readonly metadataUrl?: string } {
   const metadataUrl = machine.account.environment['AWS_EC2_METADATA_SERVICE_ENDPOINT'];
   return metadataUrl === undefined ? {} : { metadataUrl };

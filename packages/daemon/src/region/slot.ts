@@ -5,15 +5,15 @@ import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { releaseStrayRouter } from './stray-router.ts';
 
-/** What the API speaks for. */
+/** The region operations that the API exposes. */
 export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'>;
 
-/** A region that cannot be opened, for a missing file perhaps, is tried again so often. */
+/** Retry interval for a region that cannot be opened, e.g. because a file is missing. */
 const AGAIN_MS = 10_000;
 
 /**
- * Where a daemon's region is put, at its start or by `idunn region join`. While it is empty no claim is known, so no
- * service of a region starts, and none of the region's code is loaded.
+ * Holds the daemon's region membership, set at startup or by `idunn region join`. While it is empty, no claim is known,
+ * so no regional service starts and no region code is loaded.
  */
 export class RegionSlot implements MembershipSlot {
   readonly #deps: () => RegionDeps;
@@ -33,7 +33,7 @@ export class RegionSlot implements MembershipSlot {
     subscribe: (listener) => void this.#listeners.add(listener),
   };
 
-  /** `means` is asked only after the engine, which needs `home`, was made. */
+  /** `deps` is lazy, because it includes the engine, and creating the engine needs `home`. */
   constructor(deps: () => RegionDeps) {
     this.#deps = deps;
   }
@@ -50,7 +50,7 @@ export class RegionSlot implements MembershipSlot {
     return changed;
   }
 
-  /** Opens the region that fleet.toml names, if it names one. It waits for no bucket. Call it in turn. */
+  /** Opens the region that fleet.toml names, if any. Does not wait for the bucket. Call it inside `inTurn`. */
   async open(): Promise<void> {
     const deps = this.#deps();
     const settings = deps.context.fleet.last.fleet.region;
@@ -66,14 +66,14 @@ export class RegionSlot implements MembershipSlot {
     for (const target of deps.context.fleet.last.targets) this.#tell(target);
   }
 
-  /** The machine has left its region. Call it in turn. */
+  /** Called after the machine has left its region. Call it inside `inTurn`. */
   async close(): Promise<void> {
     await this.#membership?.stop();
     this.#membership = null;
     this.#fail(null);
   }
 
-  /** The daemon ends. Routers and copiers go on. */
+  /** Called when the daemon stops. Routers and copiers keep running. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancelRetry();

@@ -2,8 +2,8 @@ import type { RouterDriver } from '@idunn/drivers';
 import { type Refusal, refusal } from '@idunn/kernel';
 
 /**
- * Takes the router out of a region that fleet.toml names no more. It stays while a service of the region runs here,
- * and the answer says so: it alone tells the others that this machine lives, and hears of a newer home (R6).
+ * Removes the router from a region that fleet.toml no longer names. Refuses while a regional service runs here, because
+ * only the router shows other members that this machine is alive, and learns of a newer home (R6).
  */
 export async function releaseStrayRouter(
   { call }: Pick<RouterDriver['region'], 'call'>,

@@ -10,30 +10,30 @@ export interface TrafficOptions {
   readonly address: string;
   /** Derived from the region key. The router keeps it in a file of its own. */
   readonly key: string;
-  /** The proxy that stands before the router, for a route whose binding names one. */
+  /** The proxy in front of the router, for a route whose binding names one. */
   readonly front?: RouteDispatch['region'];
-  /** The route of a package, with this machine's paths of certificates; `null`: it has none. */
+  /** A package's route, with this machine's certificate paths. `null` if the package has no route. */
   readonly routeOf: (service: string, release: Digest) => Promise<Outcome<RouteContract | null>>;
 }
 
 export interface RegionTraffic extends Traffic {
-  /** Tells the router its region. Refuses an address that is public, or on which it cannot listen. */
+  /** Configures the router for its region. Refuses an address that is public, or on which the router cannot listen. */
   join(): Promise<Outcome<'joined'>>;
   /** From now on the router speaks only with routers that have this key. */
   rekey(key: string): Promise<Outcome<'joined'>>;
   /** The router forgets the region and its key. */
   leave(): Promise<Outcome<'left'>>;
-  /** What the router cannot serve on this machine. It keeps trying; an edge that was refused must be set again. */
+  /** What the router cannot serve on this machine. The router keeps retrying, but a refused edge must be set again. */
   problems(): Promise<Evidence<readonly TrafficProblem[]>>;
 }
 
 interface Wanted {
   readonly edge: Edge;
-  /** Of `edge.release`; left out until it is known. */
+  /** The route of `edge.release`. Omitted until it is known. */
   contract?: RouteContract | null;
 }
 
-/** The port on this machine's router. What it was told is told again whenever the link to the router comes up. */
+/** Implements `Traffic` on this machine's router. Resends all settings whenever the link to the router comes up. */
 export function createTraffic({ router, member, address, key, routeOf, front }: TrafficOptions): RegionTraffic {
   const { call } = router.region;
   let identity = { member, address, key };
@@ -54,7 +54,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
 
   async function join(): Promise<Outcome<'joined'>> {
     const joined = await call('region-join', identity);
-    // What the router heard while the daemon was away.
+    // Catch up on the stamps that the router learned while the daemon was disconnected.
     const read = await call('region-read', {});
     if (read.ok) for (const [service, stamp] of Object.entries(read.value.stamps)) hear({ service, stamp });
     return joined;
@@ -67,7 +67,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
     return joined.ok || joined.refusal.code === 'router-address-unavailable' ? act() : joined;
   }
 
-  /** Always the newest wish, so that a call that comes late undoes nothing. */
+  /** Always sends the latest desired edge, so that a late call undoes nothing. */
   function send(service: string): Promise<Outcome<'set' | 'removed'>> {
     return inRegion<'set' | 'removed'>(() => {
       const wish = wanted.get(service) ?? null;
@@ -111,7 +111,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
       const wish: Wanted = before?.edge.release === release ? { ...before, edge } : { edge };
       wanted.set(service, wish);
       known.set(service, Math.max(stamp, known.get(service) ?? 0));
-      // The new home counts at once: its package may take long, or the bucket may be away.
+      // Send the new home immediately, because its package may load slowly or the bucket may be unreachable.
       const sent = await send(service);
       if (!sent.ok) return sent;
       if (wish.contract !== undefined) return ok('set');

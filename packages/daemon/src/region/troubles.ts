@@ -5,7 +5,7 @@ import type { BlobBucket, Trouble } from '@idunn/region';
 import type { RegionTraffic } from './traffic.ts';
 
 const LOOK_EVERY_MS = 5_000;
-/** A store that was found unfit is raced again so rarely. */
+/** Number of polls between repeats of the race test, for a bucket that has not passed it. */
 const RACE_EVERY_LOOKS = 12;
 
 export interface TroubleDeps {
@@ -14,7 +14,7 @@ export interface TroubleDeps {
   readonly timers: Timers;
 }
 
-/** What is amiss with the region's drivers on this machine: the store, the router and the copiers. */
+/** Tracks problems with the region's drivers on this machine: the bucket, the router and the copiers. */
 export class OwnTroubles {
   readonly #deps: TroubleDeps;
   readonly #alarms = new Map<string, Trouble>();
@@ -24,7 +24,7 @@ export class OwnTroubles {
   #looks = 0;
   #cancel: (() => void) | null = null;
 
-  /** Nothing is written on a condition before the store has passed the race test of this start. */
+  /** Wraps the bucket, and blocks conditional writes until it has passed the race test since this start. */
   readonly bucket: BlobBucket;
 
   constructor(deps: TroubleDeps) {
@@ -54,7 +54,7 @@ export class OwnTroubles {
     return [...unfit, ...this.#routing, ...this.#alarms.values()];
   }
 
-  /** It stands until a person dismisses it. */
+  /** Raises an alarm that stays until an operator dismisses it. */
   alarm(service: string, problem: Refusal): void {
     this.#alarms.set(service, troubleOf(service, problem));
   }
@@ -67,7 +67,7 @@ export class OwnTroubles {
     this.#racing ??= this.#deps.bucket.test(RACE_AT_START).then((tested) => {
       this.#racing = null;
       if (tested.ok) this.#race = 'passed';
-      // Every other fault shows in the region's own requests, and may be gone with the next one.
+      // Other faults show in the region's own requests, and may be transient.
       else if (tested.refusal.code === 'bucket-unfit') this.#race = tested.refusal;
       return tested;
     });

@@ -14,14 +14,17 @@ import type { UpkeepPort } from './upkeep-port.ts';
 
 export interface AgentReleasePort
   extends Pick<ReleasePort, 'materialize' | 'seal' | 'installed' | 'check' | 'collect'> {
-  /** Whether the agent reads all of this plan, and its owner grants all that the plan names. Changes nothing. */
+  /**
+   * Checks that the agent supports the whole plan, and that its owner grants everything that the plan names. Changes
+   * nothing.
+   */
   accepts(plan: Plan): Promise<Outcome<'accepted'>>;
 }
 
-/** What an agent serves, and what the daemon sees of it. Planning is not here: the authority plans. */
+/** The ports that an agent serves to the daemon. Planning is not among them, because the authority plans. */
 export interface AgentPorts {
   readonly release: AgentReleasePort;
-  /** A look at a granted target makes its signer, if it has none. */
+  /** Calling `look` for a granted target creates its signer, if it has none. */
   readonly host: HostPort;
   readonly workload: WorkloadPort;
   readonly channel: ChannelPort;

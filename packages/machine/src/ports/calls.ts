@@ -12,7 +12,7 @@ import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
-/** The ports as they travel: every method is one call. */
+/** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
   extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec'>> {
   readonly release: CarriedRelease;
@@ -24,7 +24,7 @@ export interface CarriedPorts
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */
     part(id: string, index: number): Promise<string | null>;
-    /** Ends these connections of the presence relay, so that their programs connect again and speak anew. */
+    /** Closes these connections of the presence relay, so that their programs reconnect and send a new presence. */
     hangUp(connections: readonly number[]): Promise<void>;
   };
 }
@@ -61,7 +61,10 @@ export const CALLS: ReadonlyMap<string, CallRow & { readonly port: keyof Carried
     ),
   );
 
-/** A longer answer travels in parts of this size: a sealed release lists every file. The hub hears whole frames. */
+/**
+ * Longer replies, such as a sealed release's file list, are split into parts of this size. The hub counts only complete
+ * frames as signs of life.
+ */
 export const PART_BYTES = 98_304;
 const PARTS_LIMIT = 512;
 
@@ -85,7 +88,7 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 
-/** For `Greeting.reads`: the schemas that the table reads, and the calls that these ports serve. */
+/** Builds `Greeting.reads`: the supported schemas, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {
   const served = [...CALLS].filter(([, { port, name, optional }]) => {
     if (port === 'agent') return true;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { incarnation } from './route-calls.ts';
 import { count, name, object, text } from './words.ts';
 
-/** Programs of one machine that are reported, and connections that are relayed. */
+/** Per machine, the maximum number of reported programs and of relayed connections. */
 export const PROGRAMS_LIMIT = 1_024;
 
 /** On the agent's monotonic clock. */
@@ -24,7 +24,7 @@ export const agentEventSchema = z.discriminatedUnion('kind', [
   object({ kind: z.literal('closed'), ...named }),
   object({ kind: z.literal('first-write'), ...named, epoch: count, atMs }),
   object({ kind: z.literal('presence'), ...named, presence: presenceSchema, atMs }),
-  /** All that was heard of each program between `sinceMs` and `untilMs` was told before this event. */
+  /** Confirms that everything received from each program between `sinceMs` and `untilMs` was sent before this event. */
   object({
     kind: z.literal('report'),
     programs: z

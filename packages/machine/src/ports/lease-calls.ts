@@ -8,7 +8,7 @@ import { byName, count, done, evidence, list, notKnown, object, outcome, state, 
 const about = (asked: StateContract): CallSubject => ({ state: asked });
 const position = { epoch: count, activation: text.nullable() };
 const holder = { ...position, release: digestSchema.nullable(), stateSchema: text };
-// A program can write anything into its row. The engine judges that, so it has to arrive.
+// Validate loosely. A program can write anything into its row, and the value must reach the engine to be judged.
 const found = { epoch: z.number(), release: typed<Digest>(text).nullable() };
 const rows = byName(object({ ...holder, ...found, stateId: text, nonce: text.nullable() }));
 export const claim = object({

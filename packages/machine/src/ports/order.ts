@@ -2,12 +2,12 @@ import { digestJson, type Json } from '@idunn/kernel';
 import type { CallDeps } from '../connection.ts';
 import type { CallRow, CallSubject } from './row.ts';
 
-/** Activations and states whose target is remembered. */
+/** Maximum number of activations and states whose target is cached. */
 const OWNERS_LIMIT = 4_096;
 
 /**
- * Orders the calls of each target. A local driver's calls end with their daemon, but an agent's go on after their
- * session. So a reading waits for the changes that were asked for before it, whoever asked (I1, I6).
+ * Orders the calls of each target. A local driver's calls end with the daemon, but an agent's calls outlive their
+ * session. So a read waits for all changes requested before it, in any session (I1, I6).
  */
 export function createTurns() {
   const last = new Map<string, Promise<unknown>>();
@@ -43,13 +43,13 @@ interface SharedWork {
   readonly asked: string;
   readonly abort: AbortController;
   readonly answer: Promise<unknown>;
-  /** Only the newest caller still listens. */
+  /** Progress goes only to the latest caller. */
   readonly to: { progress: CallDeps['progress'] };
 }
 
 /**
- * Long work goes on when its caller is lost. The same request joins it. Another one under the same key aborts it: the
- * engine asks for one at a time, so nobody waits for the earlier one.
+ * Keeps long-running work going when its caller disconnects. An identical request joins the work. A different request
+ * under the same key aborts it: the engine sends one at a time, so the earlier one has no caller left.
  */
 export function createSharedWork() {
   const running = new Map<string, SharedWork>();

@@ -22,7 +22,7 @@ export class PresenceCopy {
     this.#sinceMs = clock.monotonicMs();
   }
 
-  /** Nothing that was told can lie in the future. */
+  /** Converts an agent's timestamp to the daemon's clock, capped at the present. */
   toOwnMs(agentMs: number): number {
     return Math.min(this.#caller.toOwnMs(agentMs), this.#clock.monotonicMs());
   }
@@ -34,7 +34,10 @@ export class PresenceCopy {
     return isOpen ? absent : unknown('its machine has reported no connection to the program');
   }
 
-  /** It ends at the last report, so a late or missing report is never the program's own silence (I10). */
+  /**
+   * The period in which the agent listened to the program. It ends at the last report, so a late or missing report
+   * never counts as the program's silence (I10).
+   */
   listened(activation: string): Span {
     const span = this.#spans.get(activation);
     const nowMs = this.#clock.monotonicMs();
@@ -64,7 +67,7 @@ export class PresenceCopy {
     this.#heard.delete(activation);
   }
 
-  /** Something that a program said was lost, so no silence before now counts. */
+  /** Called when a program's message was lost. Silence before now no longer counts. */
   missed(): void {
     this.#sinceMs = this.#clock.monotonicMs();
   }

@@ -3,12 +3,15 @@ import type { ReleaseProgress } from '@idunn/release';
 
 type Note = Parameters<ReleaseProgress>[0];
 
-/** A build can print more than the link carries, and every answer and sign of life would wait behind that. */
+/**
+ * Rate limit for progress output. A build can print more than the link carries, which would delay every reply and
+ * heartbeat.
+ */
 export const PROGRESS_SHARE = { gapMs: 500, bytes: 12_288 } as const;
 
 const bytesOf = (note: Note): number => Buffer.byteLength(JSON.stringify(note));
 
-/** Sends the notes of one call in batches, at most one in each gap. A batch that is too long keeps its newest notes. */
+/** Sends one call's progress notes in batches, at most one per `gapMs`. An oversized batch keeps its newest notes. */
 export function batchProgress(timers: Timers, send: (notes: readonly Note[]) => void) {
   const notes: Note[] = [];
   let [bytes, leftOut] = [0, 0];

@@ -3,12 +3,13 @@ import { type Clock, type Envelope, envelopeSchema, type Timers } from '@idunn/k
 import { lineReader, MAX_LINE_BYTES } from '@idunn/readiness';
 import { type AgentEvent, PROGRAMS_LIMIT } from './events.ts';
 
-// Each connection of a program to the agent has its own to the observer, which keeps one presence for each.
-// The relay stores no presence. Where one is lost the agent hangs up, and the program connects and signs a new one.
+// Relays presence from programs to the observer. Each program connection to the agent maps to its own connection to the
+// observer, which keeps one presence per connection. The relay stores no presence. If one is lost, the agent
+// disconnects the program, which reconnects and signs a new one.
 
-/** The observer counts a presence's age from its arrival, so one that took longer is not passed on. */
+/** A presence delayed longer than this is dropped, because the observer counts its age from its arrival. */
 export const HELD_UP_MS = 2_000;
-/** One program's share of the connection to the hub. */
+/** Rate limit for one program on the connection to the hub. */
 const SHARE = { gapMs: 10, bytesPerMs: 256 } as const;
 const HANG_UP = { firstMs: 50, longestMs: 2_000 } as const;
 
@@ -47,7 +48,7 @@ export function createRelayInlet(
   };
 }
 
-/** The daemon's end. `missed` is told of each lost presence. */
+/** The daemon's end of the relay. Calls `missed` for each lost presence. */
 export function createRelayOutlet(
   path: string,
   timers: Timers,
@@ -72,7 +73,7 @@ export function createRelayOutlet(
   function open(connection: number): Socket {
     const socket = connect(path).unref();
     sockets.set(connection, socket);
-    // The observer's answers are hints for a log. Here they only show that it is there.
+    // The observer's replies are only hints for a log. Here they just show that it is reachable.
     socket.on('data', () => (waitMs = HANG_UP.firstMs));
     socket.on('error', () => undefined);
     socket.on('close', () => sockets.get(connection) === socket && sockets.delete(connection) && lose(connection));
@@ -90,7 +91,7 @@ export function createRelayOutlet(
       if (tookMs > HELD_UP_MS || isFull) return lose(connection);
       (socket ?? open(connection)).write(`${JSON.stringify({ type: 'presence', envelope })}\n`);
     },
-    /** The agent hangs up on everybody at each new session. */
+    /** Drops all connections, because the agent disconnects every program at each new session. */
     reset(): void {
       for (const socket of sockets.values()) socket.destroy();
       sockets.clear();

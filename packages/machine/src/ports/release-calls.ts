@@ -13,7 +13,7 @@ import type { AgentReleasePort } from './agent-ports.ts';
 import type { CallRows, CallSubject } from './row.ts';
 import { byName, count, done, evidence, list, name, nothing, object, outcome, plan, text } from './words.ts';
 
-/** Releases that one collection deletes; the next one goes on. */
+/** Maximum number of releases that one collection deletes. The next collection continues. */
 export const COLLECT_LIMIT = 256;
 
 /** A collection takes two calls, because the daemon records each release before it is deleted (I6). */

@@ -24,7 +24,7 @@ export interface RemoteOptions {
   readonly machine: string;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Whether the target is on that machine. What its agent says of another one is dropped. */
+  /** Whether the target is on this agent's machine. The agent's reports about other targets are dropped. */
   readonly isHere: (target: string) => boolean;
   /** The observer's `presence.sock`. Without it, no presence is relayed. */
   readonly presenceSocket?: string;
@@ -39,14 +39,14 @@ export interface RemotePorts extends AgentPorts {
   close(): void;
 }
 
-/** Adds the members of `own` to a stub, and leaves the getters of both as they are. */
+/** Adds the members of `own` to a stub, preserving the getters of both. */
 const over = <Stub extends object, Own extends object>(stub: Stub, own: Own): Omit<Stub, keyof Own> & Own =>
   Object.create(Object.prototype, {
     ...Object.getOwnPropertyDescriptors(stub),
     ...Object.getOwnPropertyDescriptors(own),
   });
 
-/** The ports of another machine. Make them before anybody else listens to the caller's standing. */
+/** Creates the ports of another machine. Call it before registering any other `onStanding` listener on the caller. */
 export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts {
   const { machine, clock, timers, isHere, presenceSocket, log } = options;
   const stub = <Port extends Parameters<typeof stubOf>[2]>(port: Port) => stubOf(caller, machine, port);
@@ -54,7 +54,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
   const agent = stub('agent');
   const copy = new PresenceCopy(caller, clock);
   const watched = new Map<string, WorkloadHandle>();
-  /** `again` ends when this session's attempt to open it has. */
+  /** The open channels. `again` resolves when this session's attempt to reopen the channel has finished. */
   const opened = new Map<string, { readonly handle: WorkloadHandle; again?: Promise<void> }>();
   const ofWorkload: ((event: WorkloadEvent) => void)[] = [];
   const ofChannel: ((event: ChannelEvent) => void)[] = [];
@@ -77,7 +77,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
         return relay?.pass(event.connection, event.envelope, clock.monotonicMs() - copy.toOwnMs(event.atMs));
       case 'died':
       case 'companion-ended':
-        // A watch that crosses the death makes the driver tell it twice.
+        // Drop duplicates. If a watch races with the exit, the driver reports the exit twice.
         if (event.kind === 'died' && !watched.delete(event.activation)) return;
         for (const listener of ofWorkload) listener(event);
         return;
@@ -120,7 +120,8 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     if (event === undefined) return log(`dropped an event of ${machine} that is not of a known form`);
     if (!isClosed && (!('target' in event) || isHere(event.target))) hear(event);
   });
-  // An agent may have restarted and forgotten everything. Its driver tells the death of what it is to watch.
+  // The agent may have restarted and lost its state, so repeat the watches and reopen the channels. Its driver reports
+  // any watched process that has exited.
   caller.onStanding(() => {
     copy.clear();
     relay?.reset();
@@ -129,7 +130,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     for (const line of opened.values()) line.again = openAgain(line.handle);
   });
 
-  /** A restarted agent would call the channel closed before it is open again. */
+  /** Wait for the channel to be reopened. Until then, a restarted agent would report it as closed. */
   const reopened =
     <Args extends unknown[], Answer>(speak: (activation: string, ...args: Args) => Promise<Answer>) =>
     async (activation: string, ...args: Args): Promise<Answer> => {

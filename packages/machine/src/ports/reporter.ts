@@ -5,13 +5,13 @@ import { type AgentEvent, PROGRAMS_LIMIT } from './events.ts';
 
 export const REPORT_MS = 1_000;
 
-/** The agent's end of the hub's copy: it passes the drivers' events on, and says up to when it has listened. */
+/** The agent's side of `PresenceCopy`. Forwards the drivers' events, and reports up to when it has listened. */
 export function createReporter(
   { workload, channel }: Pick<AgentPorts, 'workload' | 'channel'>,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   tell: (event: AgentEvent) => void,
 ) {
-  /** Since when. */
+  /** The followed activations, with the time when following began. */
   const followed = new Map<string, number>();
   let withdraw: (() => void) | null = null;
   let isAttached = false;
@@ -30,7 +30,8 @@ export function createReporter(
     reportLater();
   }
 
-  // A report speaks only of the time before its timer was set. An agent that was paused has read its sockets by then.
+  // A report covers only the time before its timer was set. When the timer fires, even an agent that was paused has
+  // read its sockets.
   function reportLater(): void {
     const nowMs = clock.monotonicMs();
     withdraw ??= timers.after(REPORT_MS, () => {
@@ -53,7 +54,7 @@ export function createReporter(
   return {
     follow,
     forget: (activation: string): void => void followed.delete(activation),
-    /** The daemon names its programs anew in each session. */
+    /** Forgets the followed programs, because the daemon registers them again in each session. */
     reset(attached: boolean): void {
       isAttached = attached;
       followed.clear();

@@ -18,17 +18,23 @@ export interface CallRow<Args extends readonly unknown[] = readonly unknown[], A
   readonly args: z.ZodType<Args>;
   readonly answer: z.ZodType<Answer>;
   about(...args: Args): CallSubject;
-  /** Whether the answer speaks of what was asked, and so of no target elsewhere. */
+  /** Checks that the reply matches the request, so that it cannot describe a target on another machine. */
   fits?(answer: Answer, args: Args): boolean;
-  /** `holds`: it has its target to itself. `waits`: it begins after those that hold. Absent: it begins at once. */
+  /**
+   * `holds`: the call has exclusive access to its target. `waits`: it starts after earlier `holds` calls. Absent: it
+   * starts immediately.
+   */
   readonly turn?: 'holds' | 'waits';
-  /** It takes a signal and progress after its arguments. `shared`: a repeat joins the work that still runs. */
+  /**
+   * Set if the method takes a signal and a progress callback after its arguments. `shared`: a repeated call joins the
+   * running work.
+   */
   readonly long?: 'shared' | 'own';
   readonly bulk?: true;
   readonly optional?: true;
 }
 
-/** Signals and listeners end the arguments that travel. */
+/** The arguments that are sent: all those before the first signal or listener. */
 type Sent<Args> = Args extends readonly [infer First, ...infer Rest]
   ? [First] extends [AbortSignal | ((...args: never) => unknown)]
     ? []
@@ -37,7 +43,7 @@ type Sent<Args> = Args extends readonly [infer First, ...infer Rest]
     ? Args
     : never;
 
-/** A row for each method. A method that answers no promise can have none, so it does not compile. */
+/** One row per method. A method that does not return a promise cannot have a row, which is a compile error. */
 export type CallRows<Port> = {
   readonly [Name in keyof Port]-?: NonNullable<Port[Name]> extends (...args: infer Args) => Promise<infer Answer>
     ? CallRow<Sent<Args>, Answer> & (undefined extends Port[Name] ? { readonly optional: true } : unknown)

@@ -17,13 +17,13 @@ import { readStrictly } from './words.ts';
 export interface ServeOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Asked before every call; a refusal is answered in its place. */
+  /** Runs before every call. If it returns a refusal, that is the reply and the call does not run. */
   readonly guard?: (call: CallSubject & { readonly method: string }) => Refusal | null | Promise<Refusal | null>;
   readonly welcomed?: (welcome: Welcome) => void;
 }
 
 export interface ServedPorts extends Callee {
-  /** Takes a connection to the socket that programs and the attendant know as the observer's. */
+  /** Accepts a connection on the socket that programs and the attendant treat as the observer's. */
   readonly acceptPresence: (socket: Socket) => void;
   close(): void;
 }
@@ -31,7 +31,7 @@ export interface ServedPorts extends Callee {
 /** Long answers that wait to be fetched. */
 const LONG_ANSWERS_LIMIT = 16;
 
-/** Drivers cut long lines, also in the middle of a surrogate pair, and no signed message can hold half of one. */
+/** Drivers may truncate a long line inside a surrogate pair, and a signed message cannot contain a lone surrogate. */
 const textOf = (value: object): string =>
   JSON.stringify(value, (_, part) => (typeof part === 'string' ? part.toWellFormed() : part));
 
@@ -47,7 +47,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   let longAnswers = 0;
   const streams = serveStreams(options.clock);
 
-  /** The calls that are more than the port's method of the same name. */
+  /** The calls that do more than forward to the port's method of the same name. */
   const own: { readonly [Port in keyof CarriedPorts]?: Partial<CarriedPorts[Port]> } = {
     release: {
       async collectable(keep) {

@@ -9,7 +9,10 @@ import { list, object, text } from './words.ts';
 
 const notesSchema = list(object({ step: text, text }));
 
-/** Makes a port whose methods are calls to the agent. An optional method is there while the agent says it reads it. */
+/**
+ * Creates a port whose methods are calls to the agent. An optional method exists only while the agent's greeting lists
+ * it.
+ */
 export function stubOf<Port extends keyof CarriedPorts>(caller: Caller, machine: string, port: Port) {
   async function ask(method: string, row: CallRow, given: readonly unknown[]): Promise<unknown> {
     const signal = given.find((one) => one instanceof AbortSignal);
@@ -33,7 +36,7 @@ export function stubOf<Port extends keyof CarriedPorts>(caller: Caller, machine:
     const all: Buffer[] = [];
     for (let index = 0; index < parts; index += 1) {
       const part = await agent.part(id, index);
-      // The agent has restarted: the answer is lost, as in a silence.
+      // The agent has restarted and lost the reply. Treat that like silence.
       if (part === null) throw new MachineSilent(machine);
       all.push(Buffer.from(part, 'base64'));
     }
@@ -50,9 +53,9 @@ export function stubOf<Port extends keyof CarriedPorts>(caller: Caller, machine:
   return stub as CarriedPorts[Port];
 }
 
-/** The refusal in the words of that method. One that has none throws. */
+/** Converts a refusal into the method's return type. Throws if that type cannot express a refusal. */
 function answerFor(row: CallRow, why: Refusal): unknown {
-  // An answer that takes any JSON would take the refusal for a value.
+  // If the reply's schema accepts any JSON, a refusal would be mistaken for a value, so throw instead.
   const forms = row.answer.safeParse({}).success ? [] : [refused(why), unknown(`${why.reason} ${why.remedy}`)];
   const answer = forms.find((form) => row.answer.safeParse(form).success);
   if (answer === undefined) throw new AgentRefused(why);

@@ -18,11 +18,11 @@ export interface LogReading {
   readonly logs: readonly KeptLog[];
   readonly lines: number | null;
   readonly sinceMs: number | null;
-  /** Whether the new lines of all the target's logs come after `end`. */
+  /** If true, new lines of all the target's logs follow after `end`. */
   readonly follows: boolean;
 }
 
-/** `end` stands after the lines that were there. A followed log that is quiet gives empty pages. */
+/** `end` marks the end of the existing lines. A followed log returns empty pages while it is idle. */
 export interface LogPage {
   readonly lines: readonly ((KeptLog & { line: string; fromMs: number; toMs: number }) | 'end')[];
   readonly isLast: boolean;
@@ -31,6 +31,9 @@ export interface LogPage {
 /** The host's upkeep on the connection, with its logs cut into pages. */
 export interface UpkeepPort extends HostUpkeep {
   logs(target: string): Promise<readonly KeptLog[]>;
-  /** Pages count from 0, and only the last or the next one can be had. Secrets are taken out on the machine (F30). */
+  /**
+   * Pages are numbered from 0, and only the last or the next page is available. Secrets are redacted on the machine
+   * (F30).
+   */
   logPage(target: string, reading: LogReading, page: number, signal: AbortSignal): Promise<Outcome<LogPage>>;
 }

@@ -13,11 +13,11 @@ import { z } from 'zod';
 
 // The shapes of arguments and answers that several calls share.
 
-/** An answer loses the fields that nobody asked for. In arguments `readStrictly` refuses them. */
+/** Unknown fields are stripped from replies. In arguments, `readStrictly` refuses them. */
 export const object = z.object;
 export const text = z.string();
 export const count = z.int().nonnegative();
-/** Drivers make file names of these. */
+/** Restricted, because drivers use these names in file names. */
 export const name = z.string().regex(/^[^./\\\0][^/\\\0]{0,511}$/);
 export const list = <T extends z.ZodType>(item: T) => z.array(item).readonly();
 export const byName = <T extends z.ZodType>(value: T) => z.record(text, value);
@@ -43,7 +43,7 @@ export const handle = handleSchema.refine(({ activation }) => name.safeParse(act
 export const program = { target: name, activation: activationSchema, release: digest, launch, state: state.nullable() };
 export const exit = object({ code: z.int().nullable(), signal: text.nullable() }).nullable();
 
-/** The value, or where it differs from the schema. A field that the schema does not know is a difference. */
+/** Parses a value, or returns where it violates the schema. An unknown field is a violation. */
 export function readStrictly<T>(schema: z.ZodType<T>, sent: unknown): { value: T } | { fault: string } {
   const read = schema.safeParse(sent);
   if (!read.success) return { fault: z.prettifyError(read.error).replaceAll(/\s+/g, ' ').slice(0, 500) };

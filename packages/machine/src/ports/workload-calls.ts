@@ -73,7 +73,7 @@ export const workload: CallRows<CarriedWorkload> = {
     fits: (started, [{ target, activation }]) => !started.ok || names(started.value, target, activation.activation),
     turn: 'holds',
   },
-  // A stop names one exact process, so nothing that comes later has to wait out its grace.
+  // A stop names one exact process, so later calls need not wait for its grace period.
   stop: {
     args: z.tuple([handle, ms]),
     answer: z.union([

@@ -22,14 +22,14 @@ import { RestartController } from './restart-controller.ts';
 import { standingOf } from './standing.ts';
 import { TransactionRun } from './transaction-run.ts';
 
-/** Steps that one wake may take before the actor yields to others; nothing legitimate needs as many. */
+/** Maximum steps per wake before the actor yields to other actors. Normal work needs fewer. */
 const STEPS_PER_WAKE = 256;
-/** Wait after the store could not be read or written. */
+/** Delay before retrying after a failed read or write of the store. */
 const STORE_PAUSE_MS = 500;
 
 /**
- * Runs the transactions of one target: one at the head of its queue and those whose displaced processes still leave.
- * Serial per target, woken by events; an effect never holds up another target.
+ * Runs one target's transactions: the head of its queue, and those that still drain replaced processes. Events wake the
+ * actor. Work is serial per target, and an effect never blocks another target.
  */
 export class TargetActor {
   readonly target: string;
@@ -39,7 +39,7 @@ export class TargetActor {
   readonly restarts: RestartController;
   readonly #publisher: EventPublisher;
   readonly #firstWrites = new FirstWrites();
-  /** What is amiss beside what transactions and continuity say. */
+  /** Faults other than those that transactions and continuity report. */
   readonly #faults = new Map<IncidentCode, string>();
   #concerns: readonly Concern[] = [];
   #stale = true;
@@ -59,7 +59,7 @@ export class TargetActor {
     return id === undefined ? null : (this.runs.get(id)?.tx ?? null);
   }
 
-  /** The admitted replica, while it may be taken to serve. */
+  /** The admitted replica, or `null` if it cannot be assumed to be serving. */
   get standing(): TargetRecord['admitted'] {
     return this.record === null || this.restarts.isGone ? null : standingOf(this.#core, this.record.value);
   }
@@ -69,7 +69,7 @@ export class TargetActor {
     return isAtDoor(this.head);
   }
 
-  /** A restart has begun: its run is there at once, from the records as they were written. */
+  /** Creates the run of a new restart immediately, from the records just written. */
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void {
     this.record = record;
     this.runs.set(transaction.value.id, new TransactionRun(transaction.value, transaction.generation));
@@ -77,7 +77,7 @@ export class TargetActor {
     this.#again();
   }
 
-  /** Something happened that this target may have to act on. */
+  /** Signals an event that this target may have to act on. */
   wake(): void {
     this.#awake = true;
     if (this.#turning !== null || this.#core.stopped) return;
@@ -87,7 +87,7 @@ export class TargetActor {
     });
   }
 
-  /** The queue was changed by a command. */
+  /** Called after a command changes the queue. */
   invalidate(): void {
     this.#stale = true;
     this.wake();
@@ -99,32 +99,32 @@ export class TargetActor {
     this.wake();
   }
 
-  /** A lease connection has closed. */
+  /** Called when a lease connection closes. */
   closed(activation: string): void {
     for (const run of this.runs.values()) run.effects.forgetChannel(activation);
     this.dropReadings();
   }
 
-  /** A link is back. */
+  /** Called when a link reconnects. */
   linked(): void {
     for (const run of this.runs.values()) run.effects.forgetRefusals();
     this.restarts.effects.forgetRefusals();
     this.dropReadings();
   }
 
-  /** Its machine is back, and answers and events may have been lost. */
+  /** Called when the target's machine reconnects. Replies and events may have been lost. */
   forgetMachine(): void {
     for (const { effects } of [...this.runs.values(), this.restarts]) effects.forgetAll();
     this.restarts.forgetLease();
     this.dropReadings();
   }
 
-  /** The first write under an epoch, as the program signed it. */
+  /** Notes the first write under an epoch, as signed by the program. */
   wrote(activation: string, first: { readonly epoch: number; readonly atMs: number }): void {
     this.#firstWrites.take(activation, first);
   }
 
-  /** Resolves when the step at hand has ended. */
+  /** Resolves when the current step has ended. */
   async settled(): Promise<void> {
     await this.#turning;
   }
@@ -139,7 +139,7 @@ export class TargetActor {
     this.wake();
   }
 
-  /** Death is to arrive as an event for every process that a transaction launched before this engine began. */
+  /** Watches for the exit of every process that a transaction launched before this engine started. */
   watchLaunches(): void {
     const { workload } = machineFor(this.#core.ports, this.target);
     for (const { tx } of this.runs.values()) {
@@ -153,7 +153,7 @@ export class TargetActor {
     this.restarts.stop();
   }
 
-  /** What a person should look at, from what is known now. */
+  /** The currently known causes of incidents. */
   causes(): Causes {
     return causesOf(this.#faults, this.#concerns, this.runs.values(), this.record?.value);
   }
@@ -195,7 +195,7 @@ export class TargetActor {
     const told = fault instanceof Error ? fault.message : String(fault);
     this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', told);
     if (fault instanceof StoreFault && fault.code === 'store-full') {
-      // Otherwise a command would go on showing what it waited for before.
+      // Otherwise a command would keep showing its previous wait.
       const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
       for (const run of this.runs.values()) this.#publisher.waits(run, forRoom, moment(this.#core.ports.clock));
     }
@@ -206,8 +206,8 @@ export class TargetActor {
   }
 
   /**
-   * The records as they are now, or as they were just read with all others; runs keep their memory, records that
-   * changed are taken anew.
+   * Reloads the records, or uses `known` from a bulk read. Runs keep their memory, and changed records replace the
+   * cached ones.
    */
   async load(known?: Versioned<TargetRecord>): Promise<void> {
     this.#stale = false;
@@ -229,7 +229,7 @@ export class TargetActor {
     }
   }
 
-  /** A transaction that has left, which a lost answer of the store told nobody. */
+  /** The transaction ended, but the commit's reply was lost. Send its events now. */
   async #missed(run: TransactionRun): Promise<void> {
     const held = await this.#core.journal.read('transaction', run.tx.id);
     if (held !== null) this.#publisher.missed(run, held.value);
@@ -274,8 +274,8 @@ export class TargetActor {
   }
 
   /**
-   * An observer that is back is told first what stands, so that what disagrees shows before the graph changes (I4). And
-   * what continuity is still minting or publishing would outlast a stop.
+   * After the observer reconnects, send it the current state first, so that disagreements show before the graph changes
+   * (I4). A stop also waits, because whatever continuity is still minting or publishing would outlive it.
    */
   #waitsForContinuity({ tx }: TransactionRun): boolean {
     return (isAtDoor(tx) || tx.state.phase === 'stopping') && this.restarts.effects.busy;
@@ -303,7 +303,7 @@ export class TargetActor {
     book?.created(first, result.generations);
     const before = run.tx;
     if (wantsMore(before, applied.tx)) run.dropReadings();
-    // Whoever owned the target moved what others had read of it.
+    // The target's previous owner may have changed what the other runs had read.
     if (applied.target.takenBy !== record.value.takenBy) this.#dropOtherReadings(run);
     run.tx = applied.tx;
     run.generation = result.generations[0] ?? run.generation;
@@ -358,7 +358,7 @@ export class TargetActor {
   }
 }
 
-/** Built, and about to change the graph. */
+/** True if the release is built and the transaction is about to change the graph. */
 const isAtDoor = (tx: TransactionRecord | null): boolean => tx?.state.phase === 'sealed' && tx.state.subject !== null;
 
 /** The transactions that have a run: the restart, the head of the queue, and those that still drain. */

@@ -7,19 +7,19 @@ import { observeReplica } from '../evidence/read-evidence.ts';
 import type { Versioned } from '../journal.ts';
 import type { TargetActor } from './actor.ts';
 
-/** Processes that are looked at at once. */
+/** Maximum number of processes observed concurrently. */
 const LOOKS_AT_ONCE = 64;
-/** How long the start waits for looks at most: one that does not come back holds up only what it is about. */
+/** Maximum time that startup waits for observations. After that, a hung observation blocks only its own target. */
 const ADOPT_MS = 5_000;
 
-/** A target as an engine that begins finds it, by its records. */
+/** A target's records, as read at engine startup. */
 export interface FoundTarget {
   readonly actor: TargetActor;
   readonly target: Versioned<TargetRecord>;
   readonly continuity: Versioned<ContinuityRecord> | null;
 }
 
-/** Takes targets up from their records, and what runs of them; then each goes on by itself. */
+/** Loads the targets from their records and adopts their running processes. Each actor then continues independently. */
 export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): Promise<void> {
   await Promise.all(
     found.map(async ({ actor, target, continuity }) => {
@@ -38,7 +38,7 @@ export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): P
   }
 }
 
-/** `anew`: the target's machine has a new session, so what runs there is taken up again. Nothing waits for that. */
+/** `anew`: the target's machine has a new session, so adopt its processes again, in the background. */
 export function wakeActor(core: EngineCore, actor: TargetActor, anew: boolean): void {
   if (anew) {
     actor.forgetMachine();
@@ -51,9 +51,9 @@ export function wakeActor(core: EngineCore, actor: TargetActor, anew: boolean): 
 }
 
 /**
- * Takes up what runs: each process found by its handle and watched, before anything else is asked of any target. What
- * is gone is brought back by continuity, and what cannot be judged is held with an incident and looked at again (I6,
- * I9, I10).
+ * Finds each running process by its handle and watches it, before any other work on any target. Continuity restarts a
+ * process that is gone. A process whose state is unknown is left alone, gets an incident and is checked again (I6, I9,
+ * I10).
  */
 async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<void> {
   const patience = Promise.withResolvers<void>();
@@ -72,7 +72,7 @@ async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Repl
   const isOnDuty = target !== undefined && replica === onDuty(target);
   const process = isOnDuty ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
   const { channel } = machineFor(ports, actor.target);
-  // One that cannot be had now is opened by the deployment that needs it.
+  // If the channel cannot be opened now, the deployment that needs it opens it later.
   if (process.kind === 'seen' && replica.epoch !== null) void channel.open(replica.handle).catch(() => undefined);
 }
 

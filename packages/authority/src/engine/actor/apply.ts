@@ -15,14 +15,14 @@ import {
 } from '../../records/transaction.ts';
 import { put } from '../journal.ts';
 
-/** What a decision makes durable, worked out before anything is written. */
+/** The records and history that a decision persists, computed before anything is written. */
 export interface AppliedDecision {
   readonly tx: TransactionRecord;
   readonly target: TargetRecord;
   readonly history: readonly HistoryDraft[];
 }
 
-/** Whole milliseconds between two moments; 0 over a reboot, which makes the span unknown. */
+/** Whole milliseconds between two moments. Returns 0 across a reboot, where the span is unknown. */
 export const spanMs = (from: Moment, to: Moment): number =>
   from.bootId === to.bootId ? Math.max(0, to.monotonicMs - from.monotonicMs) : 0;
 
@@ -70,7 +70,10 @@ export function applyPersist(
   return { tx: next, target: after, history: historyOf(tx, next, decision, now) };
 }
 
-/** The writes of one decision, each over the generation that was read. The transaction and the target come first. */
+/**
+ * The writes of one decision, each conditional on the generation that was read. The transaction and the target come
+ * first.
+ */
 export function mutationsOf(
   decision: Persist,
   { tx, target }: AppliedDecision,
@@ -94,7 +97,9 @@ function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 's
   return staging === undefined ? {} : { staging };
 }
 
-/** Nobody may be watching when a rollout fails. That incident lasts until the next command, like one of added files. */
+/**
+ * A rollout may fail unattended, so its incident stays open until the next command, like the incident for added files.
+ */
 function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
   const hasFailed = state.phase === 'returning' || (state.phase === 'aborting' && state.outcome === 'aborted');
   if (hasFailed && isShared(tx) && state.why.code !== 'expired-by-operator') {
@@ -105,7 +110,10 @@ function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Per
   return cleared;
 }
 
-/** The time in the stages is the policy's, not Idunn's. Whatever ends them restarts the clock. */
+/**
+ * Time spent in rollout stages counts against the policy, not Idunn. Any decision that ends the stages restarts the
+ * clock.
+ */
 const stagedMs = (tx: TransactionRecord, { clock }: Persist, now: Moment): number =>
   clock === 'restart' && isInStages(tx) ? Math.max(0, spanMs(tx.clock.startedAt, now) - tx.clock.pausedMs) : 0;
 

@@ -3,7 +3,7 @@ import type { Begin } from '../../decisions/restart/restart-steps.ts';
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import { isStoppedByRestore, type TargetRecord } from '../../records/target.ts';
 
-/** What a change of continuity's record leaves in the history; a spare leaves nothing. */
+/** The history entries for a change of continuity's record. Preparing a spare adds none. */
 export function continuityHistory(
   about: TargetRecord,
   before: ContinuityRecord | null,

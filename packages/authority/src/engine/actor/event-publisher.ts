@@ -16,7 +16,7 @@ const HANDOVER: readonly Phase[] = [
   'route-observed',
 ];
 
-/** Tells whoever listens what the transactions of one target do. Nothing is decided by it. */
+/** Publishes the events of one target's transactions. No decision depends on them. */
 export class EventPublisher {
   readonly #core: EngineCore;
   readonly #target: string;
@@ -26,7 +26,7 @@ export class EventPublisher {
     this.#target = target;
   }
 
-  /** A restart has begun, with the phases that it enters at once. */
+  /** Publishes the phases that a new restart enters immediately. */
   began({ id, log }: TransactionRecord): void {
     const now = moment(this.#core.ports.clock);
     log.forEach(({ phase, note, tookMs }) => {
@@ -36,7 +36,7 @@ export class EventPublisher {
     });
   }
 
-  /** Phases of the handover are shown as they are seen to hold, and recorded after the hot path. */
+  /** Publishes handover phases as soon as they are observed. They are recorded later, outside the hot path. */
   reached(run: TransactionRun, decision: Decision, now: Moment): void {
     const { reached } = decision;
     if (reached === undefined || run.tx.state.phase === 'returning') return;
@@ -50,7 +50,7 @@ export class EventPublisher {
     }
   }
 
-  /** What was made durable; `before` is the record that it took the place of. */
+  /** Publishes the events of a commit. `before` is the record that it replaced. */
   persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
     if (decision.rollout !== undefined)
       this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
@@ -61,7 +61,7 @@ export class EventPublisher {
     }
   }
 
-  /** An outcome that turned out to be durable: the answer to its commit was lost. */
+  /** Publishes an outcome that was committed although the commit's reply was lost. */
   missed({ tx }: TransactionRun, { id, result }: TransactionRecord): void {
     if (tx.result !== null || result === null) return;
     this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result });
@@ -71,7 +71,9 @@ export class EventPublisher {
     this.#emit(transaction, moment(this.#core.ports.clock), { event: 'progress', ...note });
   }
 
-  /** What a run waits on, `null` when it goes on; told once, and kept with its begin. */
+  /**
+   * Publishes what a run waits for, or `null` when it continues. Each wait is published once and keeps its start time.
+   */
   waits(run: TransactionRun, decision: Wait | null, now: Moment): void {
     const before = run.waiting;
     if (decision === null) run.clearTimer();

@@ -1,12 +1,12 @@
 import type { Marks } from '../../decisions/steps/evidence.ts';
 
-/** First writes that are remembered; only those of the handover at hand are looked at. */
+/** Maximum number of first writes kept. Only those of the current handover are used. */
 const FIRST_WRITES_LIMIT = 32;
 
-/** The first write of each activation under an epoch, as the program signed it; the newest are kept. */
+/** Each activation's first write under an epoch, as signed by the program. Keeps only the newest. */
 export class FirstWrites {
   readonly #kept = new Map<string, Marks['firstWrites'][string]>();
-  /** As a decision is shown them: replaced, never changed. */
+  /** The snapshot passed to decisions. It is replaced, never mutated. */
   shown: Marks['firstWrites'] = {};
 
   take(activation: string, first: Marks['firstWrites'][string]): void {

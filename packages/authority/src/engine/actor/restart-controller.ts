@@ -19,15 +19,15 @@ import { isIssued, NOTHING_READ, observeReplica, readOnRequest } from '../eviden
 import { put, type Versioned } from '../journal.ts';
 import { continuityHistory } from './continuity-history.ts';
 
-/** Steps that one turn may take. */
+/** Maximum steps per turn. */
 const STEPS_PER_TURN = 64;
 
-/** Concerns for which the rows are read anew. */
+/** Concerns that cause the lease rows to be read again. */
 const OF_ROWS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'lease-row-unreadable']);
 type Lease = Pick<ContinuityEvidence, 'rows' | 'holder'>;
 const LEASE_NOT_READ: Lease = { rows: NOT_READ, holder: NOTHING_READ.holder };
 
-/** What a restart controller knows beside its record, as plain values; a crash takes it. */
+/** A restart controller's in-memory state, as plain values. It is lost in a crash. */
 export interface RestartMemory extends EffectMemory {
   readonly process: Evidence<ObservedRuntime>;
   readonly heard: { readonly activation: string; readonly sinceMs: number } | null;
@@ -42,7 +42,7 @@ export interface RestartHost {
   wake(): void;
   invalidate(): void;
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void;
-  /** What continuity is concerned about now, all of it; what is not named any more has closed. */
+  /** Reports all of continuity's current concerns. A concern that is no longer listed is resolved. */
   concerned(concerns: readonly Concern[]): void;
 }
 
@@ -56,10 +56,10 @@ export class RestartController {
   #record: Versioned<ContinuityRecord> | null = null;
   #loaded = false;
   #process: Evidence<ObservedRuntime> = NOT_READ;
-  /** The activation that was last seen gone. Only this is known of a process while its machine is silent. */
+  /** The activation last observed to be gone. While a machine is silent, nothing else is known about its process. */
   #gone: string | null = null;
   #companions: { readonly activation: string; readonly runs: Evidence<readonly CompanionRun[]> } | null = null;
-  /** Counts looks and dropped readings, so that the result of an overtaken look is not kept. */
+  /** Counts observations and dropped readings, so that a superseded observation is discarded. */
   #asked = 0;
   #hold: ContinuityEvidence['hold'] = NOT_READ;
   #lease: Lease = LEASE_NOT_READ;
@@ -67,7 +67,7 @@ export class RestartController {
   #previousLease: Lease | null = null;
   #route: ContinuityEvidence['route'] = NOT_READ;
   #projected: ContinuityEvidence['projected'] = null;
-  /** The activation that is listened to, and since when. */
+  /** The activation whose presence is being monitored, and since when. */
   #heard: RestartMemory['heard'] = null;
   readonly effects = new EffectRunner();
   #cancelTimer: (() => void) | null = null;
@@ -82,7 +82,7 @@ export class RestartController {
     return { ...this.effects.memory, process: this.#process, heard: this.#heard, rest: this.#rest?.decision ?? null };
   }
 
-  /** Goes on from what was known at a moment, with the same effects under way. */
+  /** Restores a snapshot of the in-memory state, including the effects in progress. */
   recall({ process, heard, answers, running, rest }: RestartMemory): void {
     this.#process = process;
     this.#heard = heard;
@@ -90,7 +90,7 @@ export class RestartController {
     this.#rest = rest === null ? null : { decision: rest, since: moment(this.#core.ports.clock) };
   }
 
-  /** Read at the start with all others; else it is read when it is first needed. */
+  /** Takes the record from the bulk read at startup. Otherwise it is read on first use. */
   load(record: Versioned<ContinuityRecord> | null): void {
     this.#record = record;
     this.#loaded = true;
@@ -118,12 +118,12 @@ export class RestartController {
     this.#cancelTimer?.();
   }
 
-  /** What is on duty was seen to be gone. */
+  /** True if the process on duty was observed to be gone. */
   get isGone(): boolean {
     return this.#process.kind === 'absent';
   }
 
-  /** Charged attempts since the last long run of what is admitted. */
+  /** Restart attempts counted since the admitted release last ran for a long time. */
   get streak(): number {
     const target = this.#host.record?.value;
     if (this.#record === null || target === undefined) return 0;
@@ -135,12 +135,12 @@ export class RestartController {
     return this.#record?.value.issued.at(-1);
   }
 
-  /** What is on duty is gone, and its restart cannot begin now. */
+  /** True if the process on duty is gone and its restart cannot begin yet. */
   get waits(): boolean {
     return this.isGone && this.waiting !== null;
   }
 
-  /** What it waits for before the next attempt; `null` while nothing is amiss. */
+  /** What the next attempt waits for; `null` while nothing is wrong. */
   get waiting(): {
     readonly wait: NonNullable<Rest['wait']>;
     readonly since: Moment;
@@ -159,7 +159,7 @@ export class RestartController {
       const target = this.#host.record?.value ?? null;
       const replica = target === null ? null : onDuty(target);
       if (target === null || replica === null) return this.#offDuty();
-      // Whoever owns the target moves its lease: it is read anew once it is free.
+      // A transaction that owns the target moves its lease. Read the lease again once the target is free.
       if (target.takenBy !== null) this.forgetLease();
       if (!this.#loaded) this.load(await this.#core.journal.read('continuity', this.#host.target));
       const plan = this.#core.library.planAtHand(replica.plan) ?? (await this.#core.library.plan(replica.plan));
@@ -177,7 +177,7 @@ export class RestartController {
     this.#resting(null, []);
   }
 
-  /** Answers whether there is more to decide now. */
+  /** Returns whether there is more to decide now. */
   async #follow(decision: ContinuityDecision, evidence: ContinuityEvidence): Promise<boolean> {
     const { ports, reader } = this.#core;
     switch (decision.kind) {
@@ -345,7 +345,8 @@ export class RestartController {
     if (decision === null || decision.wakeAtMs === null) return;
     this.#cancelTimer = timers.after(Math.max(1, decision.wakeAtMs - clock.monotonicMs()), () => {
       this.#cancelTimer = null;
-      // A process that could not be judged is looked at again; one that lives is told of by its death.
+      // Observe a process again if its state is unknown. A live process needs no polling, because its exit arrives as
+      // an event.
       if (this.#process.kind === 'unknown') this.dropReadings();
       this.#companions = null;
       if (concerns.some(({ code }) => OF_ROWS.has(code))) {

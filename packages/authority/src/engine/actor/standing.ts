@@ -6,8 +6,8 @@ import { isStoppedByRestore, type TargetRecord } from '../../records/target.ts';
 import type { EngineCore } from '../core.ts';
 
 /**
- * The admitted replica; `null` while a transaction owns the target, another holds the lease, its claim does not name
- * this machine, or its machine is silent or has booted since.
+ * The admitted replica. Returns `null` if a transaction owns the target, another process holds the lease, the claim
+ * does not name this machine, or the target's machine is silent or has rebooted.
  */
 export function standingOf(core: EngineCore, record: TargetRecord): TargetRecord['admitted'] {
   const { target, admitted, stranded, takenBy, restart, cut } = record;

@@ -13,17 +13,17 @@ import { takeUp } from './adopt.ts';
 import type { RestartMemory } from './restart-controller.ts';
 import { type RunMemory, TransactionRun } from './transaction-run.ts';
 
-/** What an engine process knows of one target beside the records, as plain values. A crash takes it. */
+/** The engine's in-memory state for one target, as plain values. It is lost in a crash. */
 export interface Memory {
   /** The transaction runs, by id. The released API fixes the name of this field and of the next. */
   readonly lanes: Readonly<Record<string, RunMemory>>;
   /** The restart controller. */
   readonly vigil: RestartMemory;
-  /** Something happened that it has not yet decided about. */
+  /** True if an event has arrived that the actor has not decided on yet. */
   readonly due: boolean;
 }
 
-/** One target over its ports. The decisions are replaceable for the simulator's broken variants only. */
+/** One target and its ports. The decision functions are replaceable only for the simulator's broken variants. */
 export interface StepperSetting {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
@@ -38,7 +38,7 @@ export interface StepperResult {
   readonly faults: readonly unknown[];
 }
 
-/** An actor that decides only when it is told to. */
+/** An actor that decides only when `decides` is called. */
 class SteppedActor extends TargetActor {
   due = false;
 
@@ -54,9 +54,9 @@ class SteppedActor extends TargetActor {
 }
 
 /**
- * The engine of one target, one step at a time, from any state of records and memory: the simulator's way through all
- * of them. An engine that steps is the engine that runs; it only stops after each durable write. Effects are begun by
- * `decide`, whose ports need not answer them, and carried out by `carryOut`.
+ * Runs one target's engine a step at a time, from any state of records and memory. The simulator uses it to explore all
+ * states. It runs the real engine code, but stops after each durable write. `decide` only begins effects, so its ports
+ * need not answer them. `carryOut` performs them.
  */
 export class Stepper {
   readonly #journal: Journal;
@@ -109,12 +109,12 @@ export class Stepper {
     this.#actor = new SteppedActor(this.#core, setting.target);
   }
 
-  /** Takes a command in, as an engine that runs does. */
+  /** Accepts a command the same way as a running engine. */
   static submit({ ports, options }: StepperSetting, command: Command): Promise<Outcome<OperationReceipt>> {
     return takeIn({ ports: fleetPortsOf(ports, options.machine), options, journal: new Journal(ports.store) }, command);
   }
 
-  /** A new engine over what is durable; `null` where nothing of the target is. */
+  /** Starts a new engine from the durable records. Returns `null` if the target has none. */
   static async takeOver(setting: StepperSetting): Promise<StepperResult | null> {
     const stepper = new Stepper(setting);
     const { target } = setting;
@@ -125,14 +125,17 @@ export class Stepper {
     return stepper.#step();
   }
 
-  /** Reads, decides and follows: up to the first durable write, or until there is nothing to decide. */
+  /**
+   * Reads evidence, decides and applies the decisions, until the first durable write or until nothing is left to
+   * decide.
+   */
   static async decide(setting: StepperSetting, memory: Memory): Promise<StepperResult> {
     const stepper = await Stepper.#recalled(setting, memory);
     await stepper.#actor.decides();
     return stepper.#step();
   }
 
-  /** Carries out one effect that was begun, by its key: of the run of a transaction, or of continuity. */
+  /** Performs the begun effect with this key. It belongs to a transaction's run or to continuity. */
   static async carryOut(
     setting: StepperSetting,
     memory: Memory,
@@ -149,7 +152,7 @@ export class Stepper {
     return stepper.#step();
   }
 
-  /** The driver tells of a death, and its lease connection closes. */
+  /** Simulates the driver reporting a process's exit, and its lease connection closing. */
   static async tellDeath(setting: StepperSetting, memory: Memory, activation: string): Promise<StepperResult> {
     const stepper = await Stepper.#recalled(setting, memory);
     stepper.#actor.dropReadings();

@@ -9,7 +9,7 @@ export type RunReadings = Pick<DeployEvidence, 'rows' | 'route' | 'claim' | 'con
   readonly processes: Readonly<Record<string, Pick<ActivationEvidence, 'found' | 'process'>>>;
 };
 
-/** What a run knows beside its record, as plain values; a crash takes it. */
+/** A run's in-memory state, as plain values. It is lost in a crash. */
 export interface RunMemory extends EffectMemory {
   readonly reached: Readonly<Record<string, number>>;
   readonly receipts: Marks['receipts'];
@@ -18,7 +18,7 @@ export interface RunMemory extends EffectMemory {
   readonly waiting: TransactionRun['waiting'];
 }
 
-/** One transaction at work in this process. Everything but the record is memory that a crash may take. */
+/** One transaction running in this process. Everything except the record is lost in a crash. */
 export class TransactionRun {
   tx: TransactionRecord;
   generation: number;
@@ -43,7 +43,7 @@ export class TransactionRun {
     return { ...this.effects.memory, reached, receipts: this.#receipts, readings, readAtMs, waiting };
   }
 
-  /** Goes on from what was known at a moment, with the same effects under way. */
+  /** Restores a snapshot of the in-memory state, including the effects in progress. */
   recall(memory: RunMemory): void {
     this.effects.recall(memory);
     Object.assign(this.reached, memory.reached);
@@ -68,7 +68,9 @@ export class TransactionRun {
     return { reached: this.reached, firstWrites, receipts: this.#receipts };
   }
 
-  /** What the observer said last of each activation stands for as long as it cannot be asked (I4). */
+  /**
+   * Keeps the observer's last Ready receipt for each activation. It stays valid while the observer is unreachable (I4).
+   */
   hear(slots: Readonly<Record<string, ActivationEvidence>>): void {
     const receipts: Record<string, Marks['receipts'][string]> = {};
     for (const [activation, { word }] of Object.entries(slots)) {

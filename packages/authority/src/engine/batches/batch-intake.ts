@@ -24,7 +24,7 @@ export const repeatedBatch = (known: BatchRecord, asking: BatchAsking): Outcome<
     ? ok(known)
     : refused(refusal('operation-conflict', `The operation ${known.operation} was another request: ${known.title}.`));
 
-/** One compare-and-swap stores the batch, which is its own receipt, and lets the oldest ended ones go (I12). */
+/** One compare-and-swap stores the batch, which is its own receipt, and deletes the oldest ended batches (I12). */
 export async function takeInBatch(
   context: IntakeContext,
   asking: BatchAsking,
@@ -62,7 +62,7 @@ function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord
     return refusal('batch-limit', `It has ${entries.length} targets, and a batch takes ${BATCH_TARGET_LIMIT}.`);
   }
   if (open.length >= OPEN_BATCH_LIMIT) return refusal('batch-limit', `${open.length} batches are open.`);
-  // The first of two to deploy would supersede the other.
+  // Two schedules cannot share a target: the first to deploy would supersede the other.
   const targets = new Set(schedule === undefined ? [] : entries.map(({ target }) => target));
   for (const other of open.filter((one) => one.schedule !== undefined)) {
     const shared = other.entries.find(({ target, end }) => end === undefined && targets.has(target));
@@ -73,7 +73,7 @@ function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord
   return null;
 }
 
-/** A batch follows whatever has the operation id of an entry, so that must be the same request. */
+/** A batch follows any existing command with an entry's operation id, so that command must be the same request. */
 async function whyTaken({ journal }: IntakeContext, asking: BatchAsking, order: BatchOrder): Promise<Refusal | null> {
   const { operationId: operation } = asking;
   const single = await journal.read('operation', operation);

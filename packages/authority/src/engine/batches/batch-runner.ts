@@ -10,18 +10,18 @@ import { put, type Versioned } from '../journal.ts';
 import { repeatedBatch, takeInBatch } from './batch-intake.ts';
 import type { BatchAsking, BatchesApi, BatchOrder } from './batches-api.ts';
 
-/** Wait after a fault of the store, or an answer that asks for a repeat. */
+/** Delay after a store fault, or after a refusal that asks for a retry. */
 const PAUSE_MS = 1_000;
 const ASK_AGAIN: ReadonlySet<string> = new Set(['intake-uncertain', 'fleet-ending']);
 
 type Held = Versioned<BatchRecord>;
 
-/** Follows `decideBatch` for every batch that is not closed, each in turns of its own. Only the records survive. */
+/** Runs `decideBatch` for every batch that is not closed, serially per batch. Only the records survive a crash. */
 export class BatchRunner implements BatchesApi {
   readonly #core: EngineCore;
   readonly #decide: typeof decideBatch;
   #submit: EngineApi['submit'];
-  /** As last read, only to know whom to wake. */
+  /** The records as last read. Used only to choose which batches to wake. */
   readonly #live = new Map<string, BatchRecord>();
   readonly #turns = new Map<string, Promise<unknown>>();
   readonly #awake = new Set<string>();
@@ -35,7 +35,10 @@ export class BatchRunner implements BatchesApi {
     this.#submit = submit;
   }
 
-  /** Before any transaction is taken up: one whose time ran out while no daemon ran must not get to its handover. */
+  /**
+   * Call this before resuming any transaction. One whose window expired while the daemon was down must not reach its
+   * handover.
+   */
   async load(): Promise<void> {
     const { journal, ports, reader } = this.#core;
     for (const { value: batch } of await journal.all('batch')) {
@@ -53,7 +56,7 @@ export class BatchRunner implements BatchesApi {
     for (const id of this.#live.keys()) this.#wake(id);
   }
 
-  /** A transaction of the target has an outcome, or has left its queue. */
+  /** Called when one of the target's transactions has an outcome or has left its queue. */
   changed(target: string): void {
     for (const batch of this.#live.values()) {
       if (batch.entries.some((entry) => entry.target === target && isWatched(batch, entry))) this.#wake(batch.id);
@@ -76,7 +79,7 @@ export class BatchRunner implements BatchesApi {
     return known === null ? null : repeatedBatch(known.value, asking);
   }
 
-  /** One at a time, because limits and schedules are judged over all batches. */
+  /** Submissions are serialized, because the checks of limits and schedules cover all batches. */
   submit(asking: BatchAsking, order: BatchOrder): Promise<Outcome<BatchRecord>> {
     return this.#inTurn('intake', async () => {
       const taken = (await this.repeat(asking)) ?? (await takeInBatch(this.#core.reader, asking, order));
@@ -150,7 +153,7 @@ export class BatchRunner implements BatchesApi {
     });
   }
 
-  /** Answers when to look again. */
+  /** Returns the delay until the next check. */
   async #turn(id: string): Promise<number | null> {
     const { journal, ports } = this.#core;
     while (!this.#core.stopped) {
@@ -199,13 +202,13 @@ export class BatchRunner implements BatchesApi {
 
   async #lastWord(target: string): Promise<EntryEvidence['lastWord']> {
     const { journal } = this.#core;
-    // A removal leaves only the receipts.
+    // After a removal, only the receipts remain.
     const id =
       (await journal.read('desired', target))?.value.operation ??
       (await journal.read('receipts', target))?.value.kept.at(-1);
     const last = id === undefined ? undefined : (await journal.read('operation', id))?.value;
     if (last?.operation.endsWith(`:${target}`) !== true) return last;
-    // The command of a batch was given when the batch was.
+    // A batch's command counts as submitted at the time of the batch.
     const batch = await journal.read('batch', batchIdOf(last.operation.slice(0, -target.length - 1)));
     return { ...last, at: batch?.value.at ?? last.at };
   }
@@ -245,7 +248,7 @@ export class BatchRunner implements BatchesApi {
   }
 }
 
-/** A scheduled command is taken only if the target is still as the decision saw it. */
+/** A scheduled command is accepted only if the target is unchanged since the decision read it. */
 const commandOf = (batch: BatchRecord, { target, request }: BatchEntry, generation: number): Command => ({
   ...request,
   ...requesterIn(batch),

@@ -3,15 +3,15 @@ import type { BatchEntry, BatchRecord } from '../../records/batch.ts';
 import type { Preconditions } from '../../records/preconditions.ts';
 import type { Requester } from '../../records/requester.ts';
 
-/** What was asked for, before anything was resolved. A repeat must be exactly this again. */
+/** The request before anything was resolved. A repeat must match it exactly. */
 export type BatchAsking = Requester & {
   readonly operationId: string;
   readonly request: Json;
-  /** Of a batch that names one target, and may deploy its providers or wait for its time. */
+  /** Set for a batch that names one target, and may deploy its providers or wait for a scheduled time. */
   readonly guarded?: { readonly target: string; readonly expect: Preconditions };
 };
 
-/** What the graph, the sources and the clock made of it. */
+/** The request after resolution against the graph, the sources and the clock. */
 export type BatchOrder = Pick<BatchRecord, 'title' | 'parallel' | 'schedule' | 'reused'> & {
   readonly entries: readonly Pick<BatchEntry, 'target' | 'request' | 'after' | 'neededBy'>[];
 };
@@ -19,15 +19,15 @@ export type BatchOrder = Pick<BatchRecord, 'title' | 'parallel' | 'schedule' | '
 export interface BatchesApi {
   /** Whether a single command or a batch has the operation id. */
   holderOf(operationId: string): Promise<'command' | 'batch' | null>;
-  /** The batch of this operation id, if there is one; a conflict if it was another request. */
+  /** Returns the batch with this operation id, if any. Refuses with a conflict if it was a different request. */
   repeat(asking: BatchAsking): Promise<Outcome<BatchRecord> | null>;
   submit(asking: BatchAsking, order: BatchOrder): Promise<Outcome<BatchRecord>>;
-  /** Begins nothing more, and cancels what has not begun its handover. Repeating it changes nothing. */
+  /** Starts no more entries, and cancels those that have not begun their handover. Idempotent. */
   cancel(id: string, by: Requester): Promise<Outcome<BatchRecord>>;
-  /** The record with the transactions of what is running. `version` rises with each change of either. */
+  /** The record and the transactions of its running entries. `version` increases whenever either changes. */
   read(id: string): Promise<{ batch: BatchRecord; running: ReadonlyMap<string, string>; version: number } | null>;
-  /** Those that have not ended, the oldest first. */
+  /** The ids of the batches that have not ended, oldest first. */
   open(): readonly string[];
-  /** Told the id of a batch that may have changed. */
+  /** Calls `listener` with the id of a batch that may have changed. */
   subscribe(listener: (id: string) => void): () => void;
 }

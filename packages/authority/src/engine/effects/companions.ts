@@ -8,7 +8,7 @@ import type { Replica } from '../../records/replica.ts';
 import type { CompanionView } from '../api.ts';
 import type { Library } from '../library.ts';
 
-/** Tells the driver what to run, and what the seal says it must see running (I2). */
+/** Passes the driver the command to run and the sealed digests that the running program must match (I2). */
 export async function startCompanion(
   {
     machine: { workload },
@@ -42,7 +42,7 @@ export async function startCompanion(
   });
 }
 
-/** A driver that throws has seen nothing (I10). */
+/** If the driver throws, the result is `unknown` (I10). */
 export async function readCompanions(
   ports: FleetPorts,
   { document: { target, activation } }: Replica,
@@ -57,7 +57,7 @@ export async function readCompanions(
   }
 }
 
-/** For `status`; nothing for a target of one process. */
+/** The companions for `status`. Empty for a single-process target. */
 export async function companionsView(
   ports: FleetPorts,
   replica: Replica | null,

@@ -6,7 +6,7 @@ import type { EngineCore } from '../core.ts';
 import { perform } from './perform.ts';
 import type { Performing } from './performing.ts';
 
-/** How many answers a runner remembers; it drops the oldest beyond that. */
+/** Maximum number of effect results that a runner keeps. The oldest are dropped first. */
 const ANSWERS_LIMIT = 512;
 
 /** A runner's state as plain values, by effect key. */
@@ -39,13 +39,13 @@ export class EffectRunner {
     return [...this.#running.keys()];
   }
 
-  /** An effect is under way that the next decision must wait for. */
+  /** True while an effect that blocks the next decision is running. */
   get busy(): boolean {
     for (const { effect } of this.#running.values()) if (!isLong(effect.kind)) return true;
     return false;
   }
 
-  /** Marks an effect as under way and returns its key; `null` if it is under way already. */
+  /** Marks an effect as running and returns its key, or `null` if it is already running. */
   begin(effect: Effect): string | null {
     const key = effectKey(effect);
     if (this.#running.has(key)) return null;
@@ -54,8 +54,8 @@ export class EffectRunner {
   }
 
   /**
-   * Carries out an effect that was begun. `onAnswer` runs in the tick that stores the answer, so that no decision sees
-   * the answer beside readings which the effect has made stale.
+   * Runs an effect registered by `begin`. `onAnswer` runs in the tick that stores the result, so no decision sees the
+   * result together with readings that the effect made stale.
    */
   async carryOut(
     core: EngineCore,
@@ -76,7 +76,8 @@ export class EffectRunner {
       outcome = await core.building(effect.kind, target, () => perform(context, effect, core.states));
     } catch (fault) {
       if (!(fault instanceof MachineSilent)) throw fault;
-      // Silence is no answer (I10), where the target waits for that machine: it is woken when the machine is back.
+      // If the target waits for the silent machine, record no result (I10). The target is woken when the machine
+      // reconnects.
       const hearing = core.machines?.of(target)?.evidence;
       const waits = hearing?.name === fault.machine && hearing.standing !== 'destroyed';
       if (!waits) outcome = refused(refusal('agent-silent', `${fault.message}.`));
@@ -103,12 +104,12 @@ export class EffectRunner {
     }
   }
 
-  /** A link is back, so the next decision retries refused effects without their back-off. */
+  /** Called when a link reconnects, so that the next decision retries refused effects without backoff. */
   forgetRefusals(): void {
     for (const [key, { outcome }] of Object.entries(this.answers)) if (!outcome.ok) delete this.answers[key];
   }
 
-  /** As after a crash: every effect that is still needed is repeated (I6). */
+  /** Drops all results, as a crash would. Every effect that is still needed is repeated (I6). */
   forgetAll(): void {
     for (const key of Object.keys(this.answers)) delete this.answers[key];
   }

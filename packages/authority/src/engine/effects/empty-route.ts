@@ -4,8 +4,8 @@ import { targetOf } from '../../model/replica-name.ts';
 import type { RoutePort } from '../../ports/route-port.ts';
 
 /**
- * Leaves a route without members, so that the proxy itself answers its clients. Only reading the route back counts
- * (I3). A route that can no longer be staged, as when its certificate was deleted, is removed instead.
+ * Removes all members of a route, so that the proxy itself answers clients. Reads the route back to confirm (I3). If
+ * the route can no longer be staged, e.g. because its certificate was deleted, removes the route instead.
  */
 export async function emptyRoute(
   port: RoutePort,

@@ -11,7 +11,7 @@ import { type Performing, planOf } from './performing.ts';
 
 const unknown = (because: string) => ok<ContractVerdict>({ verdict: 'unknown', because, words: [] });
 
-/** The records say which documents differ. Only those are read, and only those need a checker. */
+/** Compares the contract documents that differ according to the records. Only those are read and need a checker. */
 export async function compareContracts(
   context: Performing,
   { old, subject, allowed }: EffectOf<'compare-contracts'>,
@@ -25,7 +25,8 @@ export async function compareContracts(
   const pair = pairOf(changes);
   const verdicts = [];
   for (const change of changes) {
-    // No verdict could refuse an allowed pair, so an urgent rollback does not wait for a checker that hangs.
+    // Skip the checker for an allowed pair: no verdict could refuse it, and a hung checker must not delay an urgent
+    // rollback.
     const judged = pair === allowed ? unknown('it is allowed') : await judge(context, change);
     if (!judged.ok) return judged;
     verdicts.push({ id: change.old.id, ...judged.value });

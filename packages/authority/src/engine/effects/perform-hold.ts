@@ -9,7 +9,10 @@ export function holdRoute({ machine }: Performing, effect: EffectOf<'hold-route'
   return machine.route.hold(route, termMs, options);
 }
 
-/** Requests that begin meanwhile do not count, so a busy service does not prolong it. Nor does a silent proxy. */
+/**
+ * Waits for the requests that are open now. Later requests are ignored, so a busy service does not prolong the wait. An
+ * unresponsive proxy ends the wait.
+ */
 export async function awaitRequests(
   { ports: { clock, timers }, machine, signal }: Performing,
   { route, withinMs }: EffectOf<'await-requests'>,

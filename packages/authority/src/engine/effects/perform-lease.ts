@@ -7,7 +7,7 @@ import { type Performing, planOf, unfit } from './performing.ts';
 /** How long a process may take to read the nonce back. */
 const ECHO_MS = 1_000;
 
-/** The lease connection's part. */
+/** Performs the effects that use the lease connection. */
 export async function speak(
   context: Performing,
   effect:
@@ -39,7 +39,7 @@ export async function speak(
   }
 }
 
-/** The lease driver's part. */
+/** Performs the effects that use the lease driver. */
 export async function lease(
   context: Performing,
   effect:
@@ -72,7 +72,7 @@ export async function lease(
   }
 }
 
-/** The row is made durable and then read; the route is read by itself meanwhile (I3). */
+/** Syncs the lease row to disk and then reads it. Reads the route independently, in parallel (I3). */
 export async function confirm(
   context: Performing,
   effect: EffectOf<'confirm'>,
@@ -80,7 +80,7 @@ export async function confirm(
   const { state, route, launch } = await planOf(context, effect);
   const { target, machine } = context;
   const { searches: release, activation } = effect;
-  // It comes first, so that the readings below are fresh.
+  // Search for stray databases first, so that the readings below are fresh.
   const warnings = release && (await machine.workload.strayDatabases?.({ target, release, launch }, activation));
   const router = machine.route;
   const [rows, served, report] = await Promise.all([

@@ -8,7 +8,7 @@ export async function readState(context: Performing, effect: EffectOf<'read-stat
   return ok({ state, rows: state === null ? absent : await context.machine.lease.read(state) });
 }
 
-/** The migration driver's part. */
+/** Performs the effects that use the migration driver. */
 export async function migration(
   context: Performing,
   effect: EffectOf<'rehearse-migration'> | EffectOf<'back-up'> | EffectOf<'migrate'> | EffectOf<'revoke-migration'>,
@@ -34,7 +34,10 @@ export async function migration(
   return ok(end.kind === 'seen' ? end.value : null);
 }
 
-/** The plan of a migration has the stores of the backup before it, but need not accept its schema. */
+/**
+ * Adds `schemas` to those that the plan accepts. A migration's plan has the same stores as the pre-migration backup,
+ * but may not accept the backup's schema.
+ */
 export const accepting = (plan: Plan, schemas: readonly string[] | undefined): Plan =>
   plan.state === null || schemas === undefined
     ? plan

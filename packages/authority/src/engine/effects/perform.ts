@@ -17,12 +17,10 @@ import { confirm, lease, speak } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 
-/** Lines of a dead candidate's log that come with its refusal. */
+/** Number of log lines attached to the refusal when a candidate dies. */
 const LAST_LINES = 20;
 
-/**
- * Carries out one effect. A port that throws has failed in a way of its own; its words are kept, nothing is inferred.
- */
+/** Performs one effect. If a driver throws, returns its message as `driver-fault` and infers nothing else. */
 export async function perform(context: Performing, effect: Effect, states?: StateQuestions): Promise<Outcome<unknown>> {
   try {
     const gone = states !== undefined && isGuarded(effect) ? await states.before(context.target, effect) : null;
@@ -173,7 +171,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
   }
 }
 
-/** The observer's part: what is published about an incarnation. */
+/** Performs the effects that publish facts about an incarnation to the observer. */
 async function inform(
   { ports, library, target }: Performing,
   effect:
@@ -198,7 +196,7 @@ async function inform(
   }
 }
 
-/** The workload driver's part. */
+/** Performs the effects that use the workload driver. */
 async function handle(
   context: Performing,
   effect:
@@ -265,7 +263,7 @@ async function handle(
   }
 }
 
-/** A private run on a copy of the state; all of its time is the program's. */
+/** Runs the program privately on a copy of the state. The whole duration is attributed to the program. */
 async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
   const { ports, machine, target, signal } = context;
   const { subject } = effect;
@@ -296,13 +294,14 @@ async function restore(
   }
   const request = { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true };
   const verified = await machine.restore.verify(request, signal);
-  // On a new machine nothing has made the root. Only an operator's restore may, because it does not begin empty.
+  // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
+  // does not start empty.
   if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
   const made = await machine.lease.mark?.(plan.state, 'anew');
   return made?.ok === false ? made : verified;
 }
 
-/** The disk may also go while the backup is unpacked. Then the restore is repeated when it is back. */
+/** The disk may also disappear while the backup is unpacked. The restore is then repeated when the disk returns. */
 async function replaceKnownState(
   context: Performing,
   effect: EffectOf<'replace-state'>,
@@ -344,8 +343,8 @@ const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
 };
 
 /**
- * Where one is stopped before the next starts, its port is free again. But an operator's proxy sends to whoever
- * listens on its member's port, so a launch there would serve before it is proven (I3).
+ * If the incumbent stops before the candidate starts, its port can be reused. The exception is an operator's proxy,
+ * which forwards to any process on a member's port: a candidate there would serve before it is verified (I3).
  */
 async function takenPortsFor({ machine, target, takenPorts }: Performing, plan: Plan): Promise<readonly number[]> {
   if (!standsAlone(plan)) return takenPorts(null);

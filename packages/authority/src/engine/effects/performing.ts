@@ -3,7 +3,7 @@ import type { EffectKind } from '../../decisions/steps/effects.ts';
 import { type FleetPorts, type MachinePorts } from '../../ports/engine-ports.ts';
 import type { Library } from '../library.ts';
 
-/** What carrying out an effect may use. */
+/** The context available to an effect. */
 export interface Performing {
   readonly ports: FleetPorts;
   /** The ports of the target's machine. */

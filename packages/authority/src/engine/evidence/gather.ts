@@ -43,7 +43,7 @@ export async function gather(
   const ofSite = site === null ? null : await site;
   const staged = readRollout(core, run.tx, target.queue, restartWaits);
   const rollout = staged === null ? null : { rollout: await staged };
-  // A restart has no plan of its own while it is planned.
+  // In phase `planned`, a restart has no plan of its own.
   const duty = run.tx.request.kind === 'restart' ? onDuty(target) : null;
   const contract = (plan ?? (duty && plans[duty.plan]))?.state;
   const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
@@ -78,14 +78,14 @@ export async function gather(
   };
 }
 
-/** Whoever leaves was served by the same driver as whoever comes, because planning refuses a change. */
+/** The incumbent and the candidate use the same route driver, because planning refuses a change of driver. */
 const routeAtHand = (plan: Plan | null, plans: DeployEvidence['plans']): Plan['route'] =>
   plan?.route ?? Object.values(plans).find(({ route }) => route !== null)?.route ?? null;
 
-/** The readings that the run still keeps. Before the handover they also expire after `FRESH_MS`. */
+/** The run's cached readings. Before the handover they also expire after `FRESH_MS`. */
 function freshReadings(core: EngineCore, run: TransactionRun, plan: Plan | null): RunReadings | null {
   const { reads, each } = readingsOf(run.tx, plan);
-  // Before there is a plan nothing is decided by what stands.
+  // Until there is a plan, no decision depends on the readings.
   if (reads.length === 0 || (run.tx.state.phase === 'planned' && plan === null)) return NOTHING_READ;
   return each && core.ports.clock.monotonicMs() - run.readAtMs > FRESH_MS ? null : run.readings;
 }

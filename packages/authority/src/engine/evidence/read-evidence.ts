@@ -27,7 +27,7 @@ interface NamedActivation {
   readonly incarnation: IncarnationKey;
   readonly release: Digest;
   readonly handle: WorkloadHandle | null;
-  /** Nothing can run yet under an id that was only issued. */
+  /** False while the activation id is only issued, because no process can exist yet. */
   readonly mayRun: boolean;
   readonly role: 'successor' | 'predecessor';
 }
@@ -42,7 +42,7 @@ export const NOTHING_READ: RunReadings = {
   processes: {},
 };
 
-/** Which readings the state at hand wants, and whether they are taken each time. */
+/** The readings that the transaction's current state needs, and whether they are repeated for each decision. */
 export function readingsOf(
   tx: TransactionRecord,
   plan: Plan | null,
@@ -54,12 +54,12 @@ export function readingsOf(
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping')
     return { reads: isTakeOff(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
-  // A reader of the rows would be in the way of a migration that needs its database alone.
+  // Reading the lease rows would block a migration that needs exclusive access to its database.
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   const stops =
     plan !== null && (standsAlone(plan) || tx.migration !== undefined || tx.stopsFirst === true) && isToStart(tx);
-  // Rows are taken over only while nothing runs.
+  // Lease rows are taken over only while no process runs.
   const adopts =
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);
   const clears = adopts || tx.request.kind === 'takeover';
@@ -67,7 +67,7 @@ export function readingsOf(
   return { reads: [...row.reads, ...more], each: row.read === 'always' };
 }
 
-/** The launch at hand, of a candidate or of an incumbent that returns. */
+/** The current launch: of the candidate, or of the incumbent during a rollback. */
 export function launchIn({ state }: TransactionRecord): Launch | null {
   if ('passage' in state) return state.passage?.successor.launch ?? null;
   return 'launch' in state ? state.launch : null;
@@ -136,7 +136,7 @@ async function beside(
   return tx.request.kind !== 'takeover' || isFree ? seen(others) : unissued(journal, target, seen(others));
 }
 
-/** What runs of a target and was issued by no transaction that the records know. */
+/** The target's running launches that no recorded transaction issued. */
 async function unissued(
   journal: ReaderContext['journal'],
   { target }: TargetRecord,
@@ -147,7 +147,7 @@ async function unissued(
   return seen(running.value.filter((_, index) => issued[index] !== true));
 }
 
-/** The candidate is about to take a lease whose claim names epochs that no record knows. */
+/** True if the candidate is about to take a lease whose claim names epochs missing from the records. */
 const isWarmingOver = ({ state }: TransactionRecord, claim: DeployEvidence['claim'], target: TargetRecord): boolean =>
   state.phase === 'warming' && isOlderThanClaim({ claim, target });
 
@@ -163,7 +163,7 @@ async function process(
   const found: Evidence<WorkloadHandle> = known === null ? await workload.find(run.tx.target, activation) : seen(known);
   switch (found.kind) {
     case 'seen':
-      // One that an engine before this one started: its death is told as any other's (I6).
+      // An earlier engine started this process. Watch for its exit like any other (I6).
       if (known === null) workload.watch(found.value);
       return { found, process: await workload.observe(found.value, release) };
     case 'absent':
@@ -183,21 +183,23 @@ async function holder(
   if (rows.kind !== 'seen') return NOTHING_READ.holder;
   const named = Object.values(rows.value).find(({ activation }) => activation !== null)?.activation ?? null;
   if (named === null || known.includes(named)) return { issued: true, found: NOT_READ };
-  // A row lies where a workload writes: it may hold any words at all.
+  // The workload can write to the lease row, so the row may contain arbitrary text.
   const isOurs = (await isIssued(journal, target, named)) || (await isSpare(journal, target, named));
   return isOurs
     ? { issued: true, found: await machineFor(ports, target).workload.find(target, named) }
     : { issued: false, found: NOT_READ };
 }
 
-/** A transaction of this target has launched it, as far as our records go, or a takeover ended it. */
+/** True if the records show that a transaction of this target launched the activation, or that a takeover ended it. */
 export async function isIssued(journal: ReaderContext['journal'], target: string, named: string): Promise<boolean> {
   if (!isRecordId(named)) return false;
   const known = (await journal.read('activation', named)) ?? (await journal.read('set-aside', named));
   return known !== null && known.value.target === target;
 }
 
-/** Kept for the next restart, as far as our records go: newer ones that were lost may have launched it. */
+/**
+ * True if the records list the activation as the spare for the next restart. Newer, lost records may have launched it.
+ */
 async function isSpare(journal: ReaderContext['journal'], target: string, named: string): Promise<boolean> {
   return (await journal.read('continuity', target))?.value.spare?.activation === named;
 }
@@ -223,14 +225,14 @@ export function words(
 type Stops = Pick<DeployEvidence, 'freeze' | 'hold' | 'observer' | 'standing'>;
 export const STOPS_NOT_READ: Stops = { freeze: NOT_READ, hold: NOT_READ, observer: NOT_READ, standing: [] };
 
-/** Whether anything that may stop the transaction is read at all. */
+/** True if the transaction must read the conditions that can block it: freeze, hold or observer availability. */
 export function wantsStops(tx: TransactionRecord, plan: Plan | null): boolean {
   if (tx.request.kind === 'arrive') return false;
   const { reads } = readingsOf(tx, plan);
   return reads.includes('freeze') || reads.includes('observer') || (isRestart(tx) && tx.state.phase === 'planned');
 }
 
-/** What may stop the transaction, read each time. */
+/** Reads the conditions that can block the transaction. They are never cached. */
 export async function stops(context: ReaderContext, tx: TransactionRecord, plan: Plan | null): Promise<Stops> {
   const { reads } = readingsOf(tx, plan);
   const { freeze } = context.ports;
@@ -247,7 +249,7 @@ export async function stops(context: ReaderContext, tx: TransactionRecord, plan:
   };
 }
 
-/** Dependents begin nothing that changes the graph before the observer's own target is admitted and reachable. */
+/** Other targets start no change to the graph until the observer's own target is admitted and reachable. */
 async function observerUp({ options, journal, linkDown }: ReaderContext, target: string): Promise<Evidence<'up'>> {
   if (options.observerTarget === target) return seen('up');
   const record = options.observerTarget === null ? null : await journal.read('target', options.observerTarget);

@@ -8,25 +8,25 @@ import type { TransactionRun } from '../actor/transaction-run.ts';
 import { launchIn, readingsOf } from './read-evidence.ts';
 
 /**
- * Whether the next phase wants what was not read for the one before. The readings of `warming` are those that the
- * intent rests on; the handover goes on with them.
+ * True if the next phase needs readings that the previous phase did not take. The handover reuses the readings of
+ * `warming`, on which its intent is based.
  */
 export function wantsMore(before: TransactionRecord, next: TransactionRecord): boolean {
   if (before.migration !== next.migration) return true;
   if (before.state.phase === next.state.phase) return mayRunNow(before, next);
   // Something went wrong.
   if (next.state.phase === 'aborting' || next.state.phase === 'returning') return true;
-  // Where the incumbent is stopped first, the intent rests on what is read here.
+  // If the incumbent is stopped first, the intent is based on the readings taken here.
   if (next.state.phase === 'activation-issued' || next.state.phase === 'expected-published') return true;
   const { reads } = readingsOf(before, null);
   return readingsOf(next, null).reads.some((reading) => !reads.includes(reading));
 }
 
-/** Nothing ran under an id that was only issued, and it was not looked for. */
+/** While the activation id was only issued, no process could exist and none was looked for. */
 const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean =>
   launchIn(before)?.step === 'issued' && launchIn(next)?.step === 'minted';
 
-/** The plan of the state, or in `planned` the one that was just compiled. */
+/** The plan named by the transaction's state or, in `planned`, the plan that was just compiled. */
 export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
   const { state } = run.tx;
   if (state.phase === 'planned' && state.plan === undefined) {
@@ -65,12 +65,15 @@ const QUIET: ReadonlySet<Effect['kind']> = new Set([
 export function changesTheWorld(effect: Effect, { outcome }: Pick<EffectAnswer, 'outcome'>): boolean {
   if (!outcome.ok) return true;
   if (effect.kind === 'swap') return (outcome.value as SwapAnswer).kind !== 'swapped';
-  // Nothing older can be published any more: only what is read from now on says whether it was.
+  // Staging an empty route prevents older staged routes from being published. Only a new reading shows whether one
+  // already was.
   if (effect.kind === 'stage-route' && effect.members.length === 0) return true;
   return !QUIET.has(effect.kind);
 }
 
-/** Our own committed move is what the rows read; they are read again by themselves before the fence clears. */
+/**
+ * Applies our own committed lease move to the cached rows. The rows are re-read independently before the fence clears.
+ */
 export function moveInReadings(run: TransactionRun, effect: Extract<Effect, { kind: 'swap' }>): void {
   const readings = run.readings;
   if (readings === null || readings.rows.kind !== 'seen') return run.dropReadings();

@@ -1,12 +1,14 @@
 import type { TargetActor } from '../actor/actor.ts';
 
-/** Ports of what lives, is about to, or may be named by a route still: no two launches of a fleet share one. */
+/**
+ * Ports of processes that run, are about to start, or may still be in a route. No two launches of a fleet share a port.
+ */
 export const portsOf = ({ record, runs }: TargetActor): readonly number[] => {
   const living = [record?.value.admitted, record?.value.stranded];
   return [...new Set([...living, ...[...runs.values()].map(({ tx }) => tx.state)].flatMap(portsIn))];
 };
 
-/** What was found in a part of a record; parts are replaced, never changed. */
+/** Caches the ports found in each part of a record. Parts are immutable. */
 const foundIn = new WeakMap<object, readonly number[]>();
 
 function portsIn(part: unknown): readonly number[] {

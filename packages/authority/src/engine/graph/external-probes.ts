@@ -1,19 +1,19 @@
 import type { ExternalProbe } from '@idunn/release';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
 
-/** How long a good answer counts at a gate. */
+/** How long a healthy probe result stays valid at a gate. */
 const GOOD_MS = 2_000;
 /** An address is probed at most this often. */
 const AGAIN_MS = 400;
 const KEPT_LIMIT = 1_024;
 
 interface Answer {
-  /** `null`: it is healthy. */
+  /** `null` if the provider is healthy. */
   readonly why: string | null;
   readonly atMs: number;
 }
 
-/** Probes providers outside the fleet, only while somebody asks, and each address once at a time. */
+/** Probes providers outside the fleet on demand, with at most one probe in flight per address. */
 export class ExternalProbes {
   readonly #ports: Pick<FleetPorts, 'clock' | 'probe'>;
   readonly #answers = new Map<string, Answer>();
@@ -23,7 +23,7 @@ export class ExternalProbes {
     this.#ports = ports;
   }
 
-  /** Why the provider is not healthy, by a fresh answer; `null` if it is. */
+  /** Why the provider is unhealthy according to a fresh probe, or `null` if it is healthy. */
   async ask(probe: ExternalProbe): Promise<string | null> {
     const key = JSON.stringify(probe);
     const known = this.#answers.get(key);
@@ -33,7 +33,7 @@ export class ExternalProbes {
     return running;
   }
 
-  /** The same without a wait, so that no actor stands still for a silent host. `onAnswer` says when to look again. */
+  /** Non-blocking `ask`, so that an unresponsive host stalls no actor. Calls `onAnswer` when a new result arrives. */
   peek(probe: ExternalProbe, onAnswer: () => void): string | null {
     const known = this.#answers.get(JSON.stringify(probe));
     const last = known?.why ?? null;

@@ -20,7 +20,7 @@ export class GraphReader {
   readonly #probes: ExternalProbes;
   readonly #neighbours = new Neighbours();
   #indexing: Promise<void> | null = null;
-  /** By target: who has read it, and how it stood then. */
+  /** By target: the targets that have read it, and a fingerprint of its state at that time. */
   readonly #watched = new Map<string, { readonly mark: string; readonly readers: Set<string> }>();
 
   constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>, replicas: ReplicaCoordinator) {
@@ -30,7 +30,7 @@ export class GraphReader {
     this.#probes = new ExternalProbes(core.ports);
   }
 
-  /** `null` where the decision asks nothing of other targets. */
+  /** Returns `null` if the decision does not depend on other targets. */
   evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null {
     const { phase } = tx.state;
     const ends = phase === 'planned' && (tx.request.kind === 'down' || tx.request.kind === 'remove');
@@ -56,7 +56,10 @@ export class GraphReader {
     return { neighbours, providers: Object.fromEntries(providers) as GraphEvidence['providers'] };
   }
 
-  /** Why a dependency is not met now, its provider first; `null` if it is. With `wake`, no probe is awaited. */
+  /**
+   * Why a dependency is unmet, starting with the provider's name, or `null` if it is met. With `wake`, does not wait
+   * for probes.
+   */
   async whyNotReady(need: PlannedDependency, wake?: () => void): Promise<string | null> {
     const { provider, probe, address } = need;
     if (probe !== undefined) {
@@ -82,7 +85,7 @@ export class GraphReader {
     }
     const machine = unheard({ machine: this.#core.machines?.of(target)?.evidence });
     if (machine !== null) return `is on ${awaitMachine(machine).what}`;
-    // The route passes a dead replica over, so one that is Ready is enough.
+    // The route skips dead replicas, so one Ready replica is enough.
     const whys = this.#replicas.actorsOf(target).map((actor) => this.#whyNotStanding(target, actor));
     return whys.includes(null) ? null : (whys[0] ?? 'is not admitted');
   }
@@ -96,7 +99,10 @@ export class GraphReader {
     return isReady ? null : 'is not Ready';
   }
 
-  /** From the records, where a transaction stands at its gate before it decides anything. */
+  /**
+   * Reads the target's releases from the records, because a transaction is durable at its gate before it decides
+   * anything.
+   */
   async #releases(target: string): Promise<readonly NeighbourRelease[]> {
     const { journal, library } = this.#core;
     const before = (await journal.read('target', target))?.value;
@@ -118,7 +124,7 @@ export class GraphReader {
     return releases;
   }
 
-  /** Once for each engine. From then on every release is added at its own gate. */
+  /** Builds the index once per engine. After that, each release is added at its own gate. */
   #index(): Promise<void> {
     const read = async (): Promise<void> => {
       const all = await inSlices([...this.#actors.keys()], (target) => this.#releases(target));
@@ -142,7 +148,10 @@ export class GraphReader {
     this.#watched.set(target, watch);
   }
 
-  /** Wakes those that have read the target, if it has changed since. Two that wait for each other stay asleep. */
+  /**
+   * If the target has changed, wakes the targets that have read it. Two targets that wait for each other do not wake
+   * each other.
+   */
   turned(target: string): void {
     const watch = this.#watched.get(target);
     if (watch === undefined || watch.mark === this.#markOf(target)) return;

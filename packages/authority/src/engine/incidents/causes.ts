@@ -4,7 +4,7 @@ import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRun } from '../actor/transaction-run.ts';
 import type { Causes } from './incident-tracker.ts';
 
-/** What a person should look at of one target: faults of ours, what continuity is concerned about, what is stuck. */
+/** A target's incident causes: Idunn's own faults, continuity's concerns and stuck transactions. */
 export function causesOf(
   faults: ReadonlyMap<IncidentCode, string>,
   concerns: readonly Concern[],

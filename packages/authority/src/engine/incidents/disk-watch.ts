@@ -5,15 +5,15 @@ import type { FleetPorts } from '../../ports/engine-ports.ts';
 const LOOK_EVERY_MS = 10_000;
 const { remedy: FREE_SPACE } = catalogue['disk-full'];
 
-/** The observer ends when it cannot write its records, and a restart does not help. Other remedies may still apply. */
+/** The observer exits when it cannot write its records, and a restart does not help. Other remedies may still apply. */
 const withFreeSpace = (remedy: string): string =>
   [FREE_SPACE, catalogue['observer-unreachable'].remedy].includes(remedy)
     ? FREE_SPACE
     : `${FREE_SPACE} Apart from that: ${remedy}`;
 
 /**
- * A full disk makes any of Idunn's programs fail in a way of its own. So the engine looks at the disks whenever
- * something fails, and names the cause beside the symptom. No decision depends on it.
+ * Each of Idunn's programs fails differently on a full disk. So the engine checks the disks after any failure, and
+ * reports the cause with the symptom. No decision depends on this check.
  */
 export class DiskWatch {
   readonly #ports: Pick<FleetPorts, 'fullDisk' | 'timers'>;
@@ -27,7 +27,7 @@ export class DiskWatch {
     this.#changed = changed;
   }
 
-  /** Which disk was full at the last look, as a clause. */
+  /** A clause that names the disk found full by the last check. */
   get full(): string | null {
     return this.#full === null ? null : `the disk of ${this.#full} is full`;
   }
@@ -42,7 +42,7 @@ export class DiskWatch {
     this.#cancel?.();
   }
 
-  /** One look at a time, so that a disk that hangs takes only one of the process's threads. */
+  /** Runs one check at a time, so that a hung disk blocks only one thread of the process. */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = null;
@@ -57,14 +57,16 @@ export class DiskWatch {
     this.#changed();
   }
 
-  /** The code stays, because decisions and scripts depend on it. */
+  /** Keeps the refusal code, because decisions and scripts depend on it. */
   #explain(why: Refusal): Refusal {
     const { full } = this;
     if (full === null || why.reason.includes(full)) return why;
     return { ...why, reason: `${why.reason} Meanwhile ${full}.`, remedy: withFreeSpace(why.remedy) };
   }
 
-  /** A transaction records why it failed at once, and may end only after space was freed. */
+  /**
+   * Adds the full disk to the failure when it is recorded, because the transaction may end only after space was freed.
+   */
   explainFailure(decision: Persist): Persist {
     const { state, result } = decision;
     if (this.#full === null) return decision;

@@ -8,19 +8,21 @@ import { isoAt } from '../show.ts';
 import { StoreOutage } from '../store-outage.ts';
 import { eventOf, historyOf } from './incident-news.ts';
 
-/** A cause that ends within this was none to tell a person of. */
+/** A cause that ends within this time opens no incident. */
 const OPEN_AFTER_MS = 1_000;
-/** A cause that comes back within this has not ended: a daemon that starts anew looks at everything first. */
+/**
+ * A cause that returns within this time keeps its incident open. This lets a restarted daemon check everything first.
+ */
 const CLOSE_AFTER_MS = 3_000;
-/** Wait after the store could not be written; incidents are never what a target waits for. */
+/** Delay before retrying a failed store write. No target ever waits for an incident write. */
 const AGAIN_MS = 5_000;
-/** Incidents that are over and whose end was not told; beyond it the oldest are let go. The history keeps them all. */
+/** Maximum number of closed incidents awaiting notification. The oldest are dropped first, but stay in the history. */
 export const CLOSED_LIMIT = 256;
 
 export type Causes = ReadonlyMap<IncidentCode, string>;
 /**
- * Who looks at what of a target: its actor, its backups, jobs and binding, the stops on it, its route, the observer's
- * verdicts; and of the whole fleet, the links to the programs beside the daemon.
+ * The components that report incident causes. Per target: its actor, backups, jobs, binding, freezes and holds, route,
+ * and the observer's verdicts. For the whole fleet: the links to the helper programs.
  */
 export type IncidentSource =
   | 'adoption'
@@ -41,10 +43,10 @@ export type IncidentSource =
   | 'verdicts'
   | 'links';
 
-/** What one part of the engine says of a target. */
+/** One engine component's report about a target. */
 interface Said {
   readonly causes: Causes;
-  /** Codes of which it cannot say anything now: what is recorded of them stays as it is (I10). */
+  /** Codes that the component cannot evaluate now. Their recorded incidents stay unchanged (I10). */
   readonly unsure: ReadonlySet<IncidentCode>;
 }
 const NOTHING: Said = { causes: new Map(), unsure: new Set() };
@@ -55,10 +57,9 @@ interface Kept {
 }
 
 /**
- * The durable incidents of the fleet. They open and close by themselves, from what each target says is amiss now, and
- * every change is told once it is durable. Where somebody takes notices, the record of one that is over goes only when
- * its end was taken: what a daemon that died had not told, the next one tells. Written beside the targets' own
- * progress, which never waits for it.
+ * The fleet's durable incidents. They open and close automatically from the causes that each target currently reports.
+ * Each change is published once it is durable. If there are notifiers, a closed incident's record is kept until they
+ * acknowledge the closing, so the next daemon sends what a crashed one did not. Targets never wait for these writes.
  */
 export class IncidentTracker {
   readonly #ports: FleetPorts;
@@ -67,9 +68,9 @@ export class IncidentTracker {
   readonly #onFault: (fault: unknown) => void;
   readonly #keepsEnds: boolean;
   readonly #open = new Map<string, Kept>();
-  /** Over, and its end was not taken by everybody who is told; by id, which is the record's key too. */
+  /** Closed incidents that not every notifier has acknowledged, by id. The id is also the record's key. */
   readonly #closed = new Map<string, Kept>();
-  /** What each part of the engine says is amiss, by target. */
+  /** The causes that each engine component reports, by target. */
   readonly #parts = new Map<string, Map<IncidentSource, Said>>();
   /** When a cause was first seen to differ from what is recorded, monotonic milliseconds. */
   readonly #since = new Map<string, { readonly atMs: number; readonly at: Moment }>();
@@ -85,7 +86,7 @@ export class IncidentTracker {
     journal: Journal,
     emit: (event: EngineEvent) => void,
     onFault: (fault: unknown) => void,
-    /** Somebody takes notices, and says so with `told`. */
+    /** True if there are notifiers. They acknowledge events by calling `told`. */
     keepsEnds: boolean,
   ) {
     this.#keepsEnds = keepsEnds;
@@ -95,7 +96,7 @@ export class IncidentTracker {
     this.#onFault = onFault;
   }
 
-  /** What an earlier engine opened stays open until its target was looked at. */
+  /** Loads the incidents. Those that an earlier engine opened stay open until their target has been checked. */
   async load(): Promise<void> {
     await this.#read();
     for (const key of this.#open.keys()) this.#differ(key, CLOSE_AFTER_MS);
@@ -105,7 +106,7 @@ export class IncidentTracker {
     const recorded = await this.#journal.all('incident');
     this.#open.clear();
     this.#closed.clear();
-    // As they were written: of the ends that are kept the oldest stand first.
+    // Sort in write order, so that the oldest closed incidents come first.
     for (const { value: record, generation } of recorded.toSorted((a, b) => a.generation - b.generation)) {
       if (record.closedAt === undefined)
         this.#open.set(incidentKey(record.target, record.code), { record, generation });
@@ -113,7 +114,7 @@ export class IncidentTracker {
     }
   }
 
-  /** A write failed or its answer was lost, so the incident is reported now. */
+  /** Reloads the incidents after a write failed or its reply was lost, and publishes any changes found. */
   async #readAgain(): Promise<void> {
     const before = [...this.#open.values()].map(({ record }) => record);
     await this.#read();
@@ -128,7 +129,7 @@ export class IncidentTracker {
     }
   }
 
-  /** What is amiss with a target now, all that this part of the engine sees, and what it cannot say now. */
+  /** Replaces one component's report for a target: all current causes, and the codes that it cannot evaluate now. */
   report(
     target: string,
     causes: Causes,
@@ -144,7 +145,7 @@ export class IncidentTracker {
     }
   }
 
-  /** A target was removed. No cause of it can come back, so its incidents close at once. */
+  /** Closes a removed target's incidents immediately, because their causes cannot return. */
   forget(target: string): void {
     this.#parts.delete(target);
     const { clock } = this.#ports;
@@ -155,7 +156,7 @@ export class IncidentTracker {
     }
   }
 
-  /** What is amiss and what is open differ since now, or do not. */
+  /** Starts or clears the debounce timer, depending on whether the reported cause and the open incident differ. */
   #compare(target: string, code: IncidentCode): void {
     const key = incidentKey(target, code);
     const amiss = this.causes(target).has(code);
@@ -163,7 +164,7 @@ export class IncidentTracker {
     else this.#differ(key, amiss ? OPEN_AFTER_MS : CLOSE_AFTER_MS);
   }
 
-  /** What is amiss with a target now; what is open and cannot be said now is so still. */
+  /** A target's current causes, including open incidents whose cause cannot be evaluated now. */
   causes(target: string): Causes {
     const said = [...(this.#parts.get(target)?.values() ?? [])];
     const doubted = said
@@ -175,7 +176,7 @@ export class IncidentTracker {
     return new Map([...doubted, ...said.flatMap(({ causes }) => [...causes])]);
   }
 
-  /** Since when a cause is known, for people. */
+  /** When a cause was first seen, for display. */
   since(target: string, code: string): Moment | null {
     const key = incidentKey(target, code);
     return this.#open.get(key)?.record.openedAt ?? this.#since.get(key)?.at ?? null;
@@ -196,7 +197,7 @@ export class IncidentTracker {
       }));
   }
 
-  /** Every opening and closing that was not taken yet, of one incident in their order. */
+  /** All unacknowledged open and close events, in order for each incident. */
   untold(): readonly IncidentEvent[] {
     return [...this.#closed.values(), ...this.#open.values()]
       .map(({ record }) => record)
@@ -207,7 +208,7 @@ export class IncidentTracker {
       ]);
   }
 
-  /** The notifiers have it: a daemon that starts anew does not tell them again. */
+  /** Records that the notifiers have the event, so that a restarted daemon does not send it again. */
   told(id: string, state: IncidentEvent['state']): void {
     this.#later(async () => {
       const over = this.#closed.get(id);
@@ -254,7 +255,7 @@ export class IncidentTracker {
         await work();
       } catch (fault) {
         this.#isUncertain = true;
-        // Told and tried again; no target waits for it.
+        // Report the fault and retry later. No target waits for this write.
         this.#onFault(fault);
         this.#failed(fault);
         this.#wakeIn(AGAIN_MS);
@@ -269,7 +270,7 @@ export class IncidentTracker {
     if (opened !== null) this.#emit(eventOf('opened', opened, opened.openedAt));
   }
 
-  /** Nothing is known to be well again before something was written. */
+  /** Ends a store outage. Only a successful write proves that the store has recovered. */
   async #recovers(): Promise<void> {
     const { open } = this.#outage;
     const now = moment(this.#ports.clock);
@@ -283,7 +284,7 @@ export class IncidentTracker {
     this.#outage.over();
   }
 
-  /** Writes every difference that has lasted, and comes back for those that may. */
+  /** Persists each change that has outlasted its debounce delay, and schedules another pass for the rest. */
   async #settle(): Promise<void> {
     await this.#settleAll();
     if (this.#outage.begun) await this.#recovers();
@@ -308,7 +309,7 @@ export class IncidentTracker {
       if (detail !== undefined) await this.#opens(key, { target, code, detail, at });
       else if (kept !== undefined) await this.#closes(key, kept);
       this.#since.delete(key);
-      // It may have ended, or come back, while that was written.
+      // The cause may have ended or returned during the write.
       this.#compare(target, code);
     }
   }
@@ -326,7 +327,7 @@ export class IncidentTracker {
     this.#emit(eventOf('opened', record, now));
   }
 
-  /** That it is over is durable before anybody is told, and stays until they were. */
+  /** Persists the closing before publishing it, and keeps the record until the notifiers acknowledge it. */
   async #closes(key: string, { record, generation }: Kept): Promise<void> {
     const closedAt = moment(this.#ports.clock);
     const closed = { ...record, closedAt };
@@ -347,7 +348,7 @@ export class IncidentTracker {
     this.#closed.delete(id);
   }
 
-  /** Answers the generation of the first record. */
+  /** Returns the generation of the first record. */
   async #commit(mutations: readonly Mutation[], history: readonly HistoryDraft[]): Promise<readonly [number]> {
     const result = await this.#journal.commit(mutations, history);
     if (result.kind === 'committed') return [result.generations[0] ?? 0];

@@ -14,8 +14,8 @@ const LOST = {
 const BOOT_GRACE_MS = 60_000;
 
 /**
- * The loss of a link to a program that the whole fleet leans on, as incidents of the fleet. Nothing is decided by it:
- * whoever needs the program asks it. `observed`: an observer was admitted, without which there is none to be lost.
+ * Reports lost links to the fleet's helper programs as fleet incidents. No decision depends on this: callers query the
+ * programs directly. `observed` returns whether an observer was admitted. If none was, its link does not count as lost.
  */
 export class LinkWatch {
   readonly #core: EngineCore;
@@ -59,7 +59,7 @@ export class LinkWatch {
     }
     const full = this.#core.disks?.full ?? null;
     if (full !== null) {
-      // The observer ends when it cannot write its records. A restart would not help, so the disk is the incident.
+      // The observer exits when it cannot write its records. A restart would not help, so report the full disk instead.
       const isObserverLost = causes.delete(LOST.observer);
       if (isObserverLost) unsure.add(LOST.observer);
       causes.set('disk-full', isObserverLost ? `${full}; the observer does not answer` : full);

@@ -13,7 +13,7 @@ const FIRST_LOOK_MS = 500;
 const LOOK_AGAIN_MS = 3_600_000;
 /** How often a route in the operator's proxy or firewall is read. */
 const POLL_MS = 3_000;
-/** Faults of the proxy on one route that a person should know of. */
+/** Number of proxy faults on one route that opens an incident. */
 const REPEATED = 3;
 const CODES = new Set([
   'exchange-faults-repeated',
@@ -40,7 +40,7 @@ export class RouteWatch {
     this.#lookIn(FIRST_LOOK_MS);
   }
 
-  /** Looks at every route now, and again before long. */
+  /** Checks every route now and schedules the next check. */
   look(): void {
     if (this.#core.stopped) return;
     for (const actor of this.#actors()) this.lookAt(actor);
@@ -86,7 +86,7 @@ export class RouteWatch {
     if (this.#core.stopped) return;
     const troubles = contract === null || served === null ? [] : routeTroubles(contract, served);
     const causes = new Map<IncidentCode, string>(troubles.map(({ code, detail }) => [code, detail]));
-    // What could not be read closes nothing (I10).
+    // A failed read closes no incident (I10).
     const unsure = new Set([...CODES, ...(isPolled ? ROUTE_TROUBLES.filter((code) => !causes.has(code)) : [])]);
     if (served?.kind === 'unknown') return incidents.report(target, causes, 'route', unsure);
     const { certificates = [], faults = 0 } = served?.kind === 'seen' ? served.value : {};

@@ -8,9 +8,9 @@ import { type StopKind, WHOLE_FLEET } from '../../stops/record.ts';
 import type { EngineCore } from '../core.ts';
 import { put, type Versioned } from '../journal.ts';
 
-/** Files that change together are looked at together; a hand that writes one in place is given time to end. */
+/** Debounce delay. Groups files that change together, and lets an in-place edit finish. */
 const SETTLE_MS = 100;
-/** Repair only: what no watch told of is found by then. */
+/** Interval of the fallback sweep, which finds changes that the file watch missed. */
 const SWEEP_MS = 60_000;
 
 const UNREADABLE = { freeze: 'stop-unreadable', hold: 'hold-unreadable' } as const satisfies Record<
@@ -20,16 +20,16 @@ const UNREADABLE = { freeze: 'stop-unreadable', hold: 'hold-unreadable' } as con
 const idOf = ({ kind, target, steward }: StopName): string => `${kind}:${target}:${steward ?? ''}`;
 
 /**
- * Brings every freeze and hold that was engaged or cleared into the history, whoever wrote it and whether or not a
- * daemon ran. It decides nothing: whether a stop holds is read from its file at each step (I8).
+ * Records in the history every freeze and hold that was engaged or cleared, by any writer, even while no daemon ran. No
+ * decision depends on this: each step reads the freeze or hold from its file (I8).
  */
 export class StopWatch {
   readonly #core: EngineCore;
-  /** The target whose stops changed, or all of them. */
+  /** Called with the target whose freezes or holds changed, or with `WHOLE_FLEET`. */
   readonly #changed: (target: string) => void;
-  /** As they are recorded; `null`: to be read anew. */
+  /** The freezes and holds as recorded, or `null` if they must be reloaded. */
   #seen: Map<string, Versioned<StopSeen>> | null = null;
-  /** Who asked for the removal that deletes a stop's file, until its change is recorded. */
+  /** The requester of each removal that deletes a freeze or hold file, kept until the deletion is recorded. */
   readonly #removers = new Map<string, string>();
   #reported: ReadonlySet<string> = new Set();
   #cancelTimer: (() => void) | null = null;
@@ -55,7 +55,7 @@ export class StopWatch {
     await this.#looking;
   }
 
-  /** A removal is about to delete the fleet's own stops on this target. */
+  /** Called before a removal deletes the fleet's own freezes and holds on this target. */
   removing(target: string, actor: string): void {
     for (const [id, { value }] of this.#seen ?? []) {
       if (value.target === target && value.steward === null) this.#removers.set(id, actor);
@@ -87,13 +87,14 @@ export class StopWatch {
     } catch (fault) {
       this.#seen = null;
       this.#core.fault(fault, 'stops');
-      // What was recorded and not answered is no change to the next look: whoever waits looks by itself.
+      // If a commit succeeded but its reply was lost, the next scan sees no change. Wake all targets so that they check
+      // for themselves.
       this.#changed(WHOLE_FLEET);
     }
     this.#lookIn(SWEEP_MS);
   }
 
-  /** One compare-and-swap: what was seen, and that it was. */
+  /** Writes the observed state and its history entry in one compare-and-swap. */
   async #record(seen: Map<string, Versioned<StopSeen>>, stop: StandingStop): Promise<void> {
     const id = idOf(stop);
     const held = seen.get(id);
@@ -108,7 +109,7 @@ export class StopWatch {
     this.#changed(stop.target);
   }
 
-  /** A stop that cannot be read holds, and somebody has to mend it. */
+  /** Reports unreadable freezes and holds. They count as engaged until an operator fixes them. */
   #report(standing: readonly StandingStop[]): void {
     const byTarget = Map.groupBy(standing, (stop) => stop.target);
     for (const target of new Set([...this.#reported, ...byTarget.keys()])) {

@@ -6,9 +6,9 @@ import { servedSite } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
-/** No event tells the end of a process that no record names. */
+/** Poll interval. The exit of an unrecorded process raises no event. */
 const LOOK_AGAIN_MS = 3_000;
-/** What a target says when such a process blocks it, or may do so. */
+/** The incident codes that a target reports when an unrecorded process blocks it or may block it. */
 const BLOCKED: readonly IncidentCode[] = [
   'claim-unreadable',
   'lease-row-unexpected',
@@ -18,8 +18,9 @@ const BLOCKED: readonly IncidentCode[] = [
 ];
 
 /**
- * Says what runs or is served without a record, as after a restore of older records. Only a start can find the records
- * behind, so only what was found then is looked at again, until it is gone or recorded. It decides nothing.
+ * Reports processes and site routes that have no record, e.g. after older records were restored. Records can be out of
+ * date only at startup, so only those found then are polled, until they are gone or recorded. No decision depends on
+ * this.
  */
 export class UnrecordedWatch {
   readonly #core: EngineCore;
@@ -39,7 +40,7 @@ export class UnrecordedWatch {
     for (const target of doubtful) this.#look(target, true);
   }
 
-  /** Another machine is looked at once, when it is first heard. */
+  /** Scans another machine once, when it first connects. */
   async heard(machine: string): Promise<void> {
     if (this.#surveyed.has(machine)) return;
     for (const target of await this.#doubtfulOn(machine)) this.#look(target, true);
@@ -77,23 +78,23 @@ export class UnrecordedWatch {
     const { ports, incidents, machines } = this.#core;
     if (machines?.of(target)?.isHeard === false) return;
     const running = await machineFor(ports, target).workload.running(target);
-    // What could not be read closes nothing (I10).
+    // A failed read closes no incident (I10).
     if (running.kind !== 'seen') return;
     const strangers: RunningLaunch[] = [];
     for (const one of running.value) if (!(await this.#isRecorded(target, one.activation))) strangers.push(one);
     const hasSite = await this.#hasUnrecordedSite(target);
     if (this.#core.stopped) return;
     const actors = this.#actorsOf(target);
-    // A restart comes first: it may take the process up, or be blocked by it and say so itself.
+    // Defer to a restart, which may adopt the process or report that the process blocks it.
     const defers = strangers.length > 0 && (isFirst || actors.some(isRestartingOrBlocked));
     const causes = new Map<IncidentCode, string>();
     if (strangers[0] !== undefined && !defers) {
       const { activation, pid } = strangers[0];
-      // A takeover needs a proof of the end, which such a launch cannot give.
+      // A takeover needs proof that the process ended, which a launch without a pid cannot give.
       const remedy = pid === null ? `idunn down ${target} clears it` : setAsideBy(target, activation);
       causes.set('unrecorded-process', `No record names ${strangers.map(describeLaunch).join('; or ')}; ${remedy}`);
     }
-    // A first flip has its route before its record.
+    // A site's first flip creates its route before its record.
     if (hasSite && actors[0]?.head?.state.phase !== 'flipping') {
       causes.set('unrecorded-site', `${target} has a route to a static release that no record names.`);
     }

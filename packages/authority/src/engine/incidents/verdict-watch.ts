@@ -4,21 +4,21 @@ import type { IncidentCode } from '../../model/incident-code.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
-/** How often what was missed is looked at while nobody tells of it. */
+/** Poll interval for overdue verdicts while no event arrives. */
 const LOOK_AGAIN_MS = 1_000;
 
 /**
- * What the observer has judged of all that is admitted since its link came up. Until it has, or the time for it is
- * over, nothing that changes the graph goes on; what it never judged is an incident of its target.
+ * Tracks which admitted replicas the observer has judged since its link came up. Changes to the graph wait for these
+ * verdicts or their timeout. A missing verdict opens an incident on its target.
  */
 export class VerdictWatch {
   readonly #core: EngineCore;
   readonly #actors: () => Iterable<TargetActor>;
-  /** Monotonic milliseconds; `null` while the link is down, and its loss is all that can be said. */
+  /** Monotonic milliseconds. `null` while the link is down, when only the lost link is reported. */
   #linkedAtMs: number | null;
-  /** Targets of which the observer has said something on this link. */
+  /** Targets for which the observer has sent a verdict on this connection. */
   readonly #judged = new Set<string>();
-  /** Targets that are shown to be without a verdict. */
+  /** Targets currently reported as `verdict-missing`. */
   #missing: ReadonlySet<string> = new Set();
   #isDue = false;
   #looking: Promise<void> | null = null;
@@ -30,13 +30,13 @@ export class VerdictWatch {
     this.#linkedAtMs = this.#sinceWhen();
   }
 
-  /** A link that stood before the engine did tells of it no more, and of a target that nobody hears nothing. */
+  /** Checks once at startup, because neither a link that is already up nor a silent target raises an event. */
   start(): void {
     this.#linkedAtMs = this.#sinceWhen(this.#linkedAtMs);
     this.look();
   }
 
-  /** When the link came up as far as is known, if it stands now. */
+  /** The known time at which the link came up, or `null` if it is down. */
   #sinceWhen(knownMs: number | null = null): number | null {
     const { links, clock } = this.#core.ports;
     const standing = links?.observer?.standing().kind ?? 'up';
@@ -49,12 +49,15 @@ export class VerdictWatch {
     this.look();
   }
 
-  /** The observer said something of a target. */
+  /** Called when the observer reports on a target. */
   heard(target: string): void {
     if (!this.#judged.has(target)) this.look();
   }
 
-  /** What stands and was not judged yet. The observer's own target is judged by nobody else, and waits for nobody. */
+  /**
+   * The admitted replicas that have no verdict yet. Excludes the observer's own target, which has no other judge and
+   * waits for no verdict.
+   */
   async standing(): Promise<readonly VerdictStatus[]> {
     const found = await this.#unjudged();
     return found.map(({ standing }) => standing);
@@ -85,7 +88,7 @@ export class VerdictWatch {
       unjudged.map(({ standing }) => standing),
     );
     this.#show(new Map(unjudged.filter(({ standing }) => missing.includes(standing)).map((one) => [one.target, one])));
-    // Whoever waited for what was said, or for it to be missed, goes on.
+    // Every verdict has arrived or timed out, so wake the actors that were waiting.
     if (awaited.length === 0) for (const actor of this.#actors()) if (actor.atDoor) actor.wake();
     const dueMs = awaited.map(({ untilMs }) => untilMs);
     if (missing.length > 0) dueMs.push(nowMs + LOOK_AGAIN_MS);
@@ -108,7 +111,7 @@ export class VerdictWatch {
       if (body === null) continue;
       const { activation } = body.document;
       const verdict = verdictOf(ports.observerFor(target).read(body.incarnation), activation);
-      // What was admitted on this link was Ready on it.
+      // A replica admitted during this connection was already seen Ready on it.
       const { bootId, monotonicMs } = body.admittedAt;
       const isNew = bootId === ports.clock.bootId && monotonicMs >= linkedAtMs;
       if (isNew || verdict.kind === 'seen') this.#judged.add(target);

@@ -17,7 +17,7 @@ import type { Command, OperationReceipt, Requester } from '../api.ts';
 import { type Journal, put, type Versioned } from '../journal.ts';
 import { guardsOf, whyChanged } from './preconditions.ts';
 
-/** Races with the engine's own progress that one intake sits out before it gives the command back. */
+/** Maximum attempts before intake refuses a command that keeps conflicting with the engine's own commits. */
 export const INTAKE_ATTEMPTS = 32;
 /** This machine's only instance; others come with `region/`. */
 const INSTANCE = 'local';
@@ -60,11 +60,11 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     }
     const held = await journal.read('target', command.target);
     if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
-    // Where something is on duty, its transaction decides.
+    // If the target has a replica on duty, its transaction makes this check instead.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
     const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
     if (away !== null) return refused(away);
-    // What runs can be stopped without its binding.
+    // A running target can be stopped even if its binding is gone.
     if (!options.targets().includes(command.target) && (held === null || !endsTarget(command))) {
       return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
     }
@@ -115,7 +115,10 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
 export const noReceipt = (operationId: string): Outcome<never> =>
   refused(refusal('operation-unknown', `${operationId} has no receipt any more, or never had one.`));
 
-/** `null` while the preconditions hold. `state-changed` says that the command never ran, so that is made sure first. */
+/**
+ * Returns `null` if the preconditions hold. `state-changed` promises that the command never ran, so this checks for a
+ * receipt first.
+ */
 export async function answerIfChanged(
   journal: Journal,
   expect: Preconditions,
@@ -130,7 +133,7 @@ export async function answerIfChanged(
   return mayHaveRun ? noReceipt(asked.operationId) : refused(why);
 }
 
-/** The preconditions for an operation's record, and the generation that a commit which finds them leaves. */
+/** The precondition fields of an operation's record, including the generation that results from a successful commit. */
 export function guardedBy(
   { expect }: WithPreconditions,
   writesDesired: boolean,
@@ -242,13 +245,13 @@ function requestOf(
 }
 
 /**
- * "The previous release" changes with every admission. Behind another deployment it has no fixed meaning: the second of
- * two people who roll back at once would bring the bad release back.
+ * Why a rollback is refused, or `null`. "The previous release" changes with every admission, so it is ambiguous behind
+ * another deployment: the second of two simultaneous rollbacks would bring the bad release back.
  */
 async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string | null): Promise<Refusal | null> {
   const [head] = target.queue;
   const rolling = head !== undefined && head === target.rollouts?.[0] ? await journal.read('transaction', head) : null;
-  // Queued, it would later undo the incumbent that an abort has just saved.
+  // If queued, the rollback would later replace the incumbent that an abort had just saved.
   if (rolling !== null && isInStages(rolling.value)) {
     const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the incumbent.`;
     return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
@@ -269,18 +272,21 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
     .map(({ value }) => ({ transaction: value.id, actor: value.actor, phase: value.state.phase }));
 }
 
-/** Whoever reaches a socket may repeat what was asked for there: their names tell, they do not part. */
+/**
+ * Reduces an actor to its role. Anyone with access to a socket may repeat a request made there, so user names are only
+ * informational.
+ */
 export const roleOf = (actor: string): string =>
   actor.replace(/^(?:login|user):.*/, 'operator').replace(/^(socket:[^/]+).*/, '$1');
 
 type Asked = Requester & WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
 
-/** The first answer to a repeat of exactly this request by exactly this requester; anything else is a conflict. */
+/** Returns the original receipt if the same requester repeats exactly the same request. Anything else is a conflict. */
 export function repeated({ value, generation }: Versioned<OperationRecord>, asked: Asked): Outcome<OperationReceipt> {
   const told = ({ request, target, actor, tenant, expect }: Asked): string =>
     canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
   if (told(asked) === told(value)) return ok(receiptOf(value, generation, true));
-  // A tenant learns no name of another's target.
+  // Do not reveal the name of another tenant's target.
   const where = asked.tenant === value.tenant ? ` on ${value.target}` : '';
   return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));
 }
@@ -288,7 +294,7 @@ export function repeated({ value, generation }: Versioned<OperationRecord>, aske
 export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({
   operationId: record.operation,
   target: targetOf(record.target),
-  // A word about a rollout has a receipt of its own.
+  // Commands that steer a rollout have their own receipt type.
   kind: record.request.kind as OperationReceipt['kind'],
   transaction: record.transaction,
   ahead: record.ahead as OperationReceipt['ahead'],

@@ -3,7 +3,9 @@ import { type KindName, keyOf } from '../../records/kinds.ts';
 import type { Preconditions, WithPreconditions } from '../../records/preconditions.ts';
 import type { Journal } from '../journal.ts';
 
-/** What the commit that accepts a command must find. `kind` and `id` name the record whose generation was seen. */
+/**
+ * The guards of the commit that accepts a command. `kind` and `id` name the record whose generation the requester saw.
+ */
 export function guardsOf({ expect }: WithPreconditions, kind: KindName, id: string): BatchGuards {
   if (expect === undefined) return {};
   const generation = expect.generation === 0 ? 'absent' : expect.generation;
@@ -11,8 +13,9 @@ export function guardsOf({ expect }: WithPreconditions, kind: KindName, id: stri
 }
 
 /**
- * Why the preconditions do not hold now. This reading only words the refusal: `guardsOf` in the commit decides. Look
- * for the receipt after it, because the change may be this very command, sent twice at once.
+ * Why the preconditions fail now. This read only supplies the refusal's text: the commit enforces them through
+ * `guardsOf`. Check for a receipt afterwards, because a concurrent duplicate of this command may have caused the
+ * change.
  */
 export async function whyChanged(
   journal: Journal,

@@ -24,9 +24,9 @@ import { guardsOf } from './preconditions.ts';
 
 export interface Withdrawn {
   readonly receipt: OperationReceipt;
-  /** Whose record has the transaction: the target, or a replica of it. */
+  /** The record that holds the transaction: the target's, or one of its replicas'. */
   readonly target: string;
-  /** How a transaction ended that only waited in the queue; `null` for one at work, which ends by itself now. */
+  /** The result if the transaction was still queued. `null` if it is running, in which case it now ends by itself. */
   readonly ended: TransactionResult | null;
 }
 
@@ -94,7 +94,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
   return refused(refusal('intake-uncertain', `The command ${operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
 }
 
-/** One that has not begun leaves the queue in the same commit; `null` for one at work. */
+/** Removes a transaction that has not started from the queue, in the same commit. Returns `null` if it is running. */
 function waiting(
   tx: TransactionRecord,
   record: Versioned<TargetRecord> | null,

@@ -9,22 +9,25 @@ import type { Admitted } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { type EngineCore, readOn } from '../core.ts';
 
-/** How long a job that is told to end may take. */
+/** Grace period for a job that is asked to stop. */
 const GRACE_MS = 10_000;
-/** Wait after the driver could not answer. */
+/** Delay before retrying a failed driver call. */
 const PAUSE_MS = 1_000;
 
 interface Attempt {
   readonly process: JobProcess;
-  /** Resolves once the start is over: with its end, if nothing was started. */
+  /** Resolves when the start has finished: with `null`, or with the run's outcome if no process was started. */
   readonly begun: Promise<JobEnd | { readonly refusal: Refusal } | null>;
   isStopping: boolean;
   end: RunEnd | null;
-  /** How another machine stood when the run was started or last looked for. `null`: it was only found on record. */
+  /**
+   * The remote machine's status when the run was started or last checked. `null` if the run is known only from the
+   * record.
+   */
   seenOn: MachineEvidence | undefined | null;
 }
 
-/** Carries out what the record of a target's jobs says: starts, awaits and stops their processes. */
+/** Starts, awaits and stops the processes of a target's jobs, as their record requires. */
 export class JobProcesses {
   readonly #core: EngineCore;
   readonly #actor: TargetActor;
@@ -39,7 +42,7 @@ export class JobProcesses {
     this.#onEnd = onEnd;
   }
 
-  /** Called once, right after the intent was written. An intent that is only found is awaited, never started. */
+  /** Called once, right after the intent was written. An intent found in the record is only awaited, never started. */
   start(planned: PlannedJob, running: RunningRun, { document, release }: Admitted, { launch, state }: Plan): void {
     const { target, standing } = this.#actor;
     const job = planned.id;
@@ -60,7 +63,7 @@ export class JobProcesses {
     if (!this.#core.stopped) this.#await(job, running, begin().catch(lost), machine);
   }
 
-  /** Awaits what runs and stops what is to stop. Answers the ends that are known and not recorded yet. */
+  /** Awaits running jobs and stops those marked for stopping. Returns the exits that are known but not yet recorded. */
   async follow(states: readonly JobState[], machine?: MachineEvidence): Promise<ReadonlyMap<string, RunEnd>> {
     const ends = new Map<string, RunEnd>();
     for (const job of this.#attempts.keys()) {
@@ -88,7 +91,7 @@ export class JobProcesses {
     for (const cancel of this.#pauses) cancel();
   }
 
-  /** I10: a run that ended unseen is known as ended before its time limit or its next time is held against it. */
+  /** Detects a run that ended unobserved, before its time limit or next scheduled time is applied to it (I10). */
   async #lookFor(attempt: Attempt, machine: MachineEvidence | undefined): Promise<void> {
     const { activation, job } = attempt.process;
     await readOn(this.#core, this.#actor.target, async () => {
@@ -113,7 +116,7 @@ export class JobProcesses {
     return attempt;
   }
 
-  /** Asks the driver until it answers, while this attempt is the job's. */
+  /** Retries a driver call until it succeeds, as long as this is the job's current attempt. */
   async #retry(job: string, attempt: Attempt, ask: () => Promise<void>): Promise<void> {
     await attempt.begun;
     if (this.#core.stopped || attempt.end !== null || this.#attempts.get(job) !== attempt) return;

@@ -10,15 +10,18 @@ import type { EngineCore } from '../core.ts';
 import { put, type Versioned } from '../journal.ts';
 import { JobProcesses } from './job-processes.ts';
 
-/** Wait after the store could not be read or written. */
+/** Delay before retrying a failed read or write of the store. */
 const PAUSE_MS = 1_000;
 
-/** Follows `decideJobs` for one target, beside its actor: no transaction waits for a job. Only its record survives. */
+/**
+ * Runs `decideJobs` for one target, independently of its actor, so no transaction waits for a job. Only the jobs record
+ * survives a restart.
+ */
 export class JobRunner {
   readonly #core: EngineCore;
   readonly #actor: TargetActor;
   readonly #processes: JobProcesses;
-  /** `stale`: it is to be read again. */
+  /** `stale` means that the record must be reloaded. */
   #record: Versioned<JobsRecord> | null | 'stale' = 'stale';
   #work: Promise<unknown> = Promise.resolve();
   #isAwake = false;
@@ -55,7 +58,7 @@ export class JobRunner {
     }).finally(() => this.wake());
   }
 
-  /** What runs goes on, and the next engine takes it up. */
+  /** Running jobs continue, and the next engine adopts them. */
   async stop(): Promise<void> {
     this.#cancelTimer?.();
     this.#processes.stop();
@@ -73,7 +76,8 @@ export class JobRunner {
     const { target } = this.#actor;
     while (!this.#core.stopped) {
       const machine = machines?.of(target)?.evidence;
-      // No run begins, ends or is stopped in a silence. The runner is woken when the machine is back.
+      // While the machine is silent, no run starts, ends or is stopped. The runner is woken when the machine
+      // reconnects.
       if (machine !== undefined && machine.standing !== 'attached' && machine.standing !== 'destroyed') return;
       const states = await this.#states();
       const ends = await this.#processes.follow(states, machine);
@@ -88,7 +92,7 @@ export class JobRunner {
         return this.#wakeIn(decision.wakeInMs);
       }
       const { starts } = decision;
-      // The plan was awaited, and the build may have been revoked meanwhile.
+      // The build may have been revoked while the plan was loading.
       if (starts !== null && admitted !== this.#actor.standing) continue;
       const required = starts === null || admitted === null ? undefined : releases?.book.required(admitted.build);
       await this.#persist(decision.states, decision.history, required === undefined ? [] : [required]);
@@ -97,7 +101,7 @@ export class JobRunner {
     }
   }
 
-  /** A target that is down has no failing job: nothing could mend it. */
+  /** A target that is down reports no failing job, because no run could clear the failure. */
   #causes(states: readonly JobState[]): ReadonlyMap<IncidentCode, string> {
     const isUp = (this.#actor.record?.value.admitted ?? null) !== null;
     const failures = isUp ? states.flatMap(({ failure }) => failure ?? []) : [];

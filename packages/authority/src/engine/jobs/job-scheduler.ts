@@ -12,7 +12,7 @@ import { JobRunner } from './job-runner.ts';
 /** The jobs of the fleet. A target that has none costs nothing here. */
 export class JobScheduler {
   readonly #core: EngineCore;
-  /** With what each saw of its target last. */
+  /** Each runner, with a fingerprint of the target state that it last saw. */
   readonly #runners = new Map<TargetActor, { readonly runner: JobRunner; seen: string }>();
   readonly #recorded = new Set<string>();
 
@@ -24,7 +24,7 @@ export class JobScheduler {
     for (const { value } of await this.#core.journal.all('jobs')) this.#recorded.add(value.target);
   }
 
-  /** The actor has had a turn, in which it has read the plan of what is admitted. */
+  /** Called after an actor's turn, in which the actor loaded the admitted plan. */
   lookAt(actor: TargetActor | undefined): void {
     // Jobs run in the first replica only.
     if (actor === undefined || isFurther(actor.target)) return;
@@ -41,7 +41,7 @@ export class JobScheduler {
     kept.seen = seen;
   }
 
-  /** Answers the id of the run. */
+  /** Returns the id of the run. */
   async run(
     actor: TargetActor | undefined,
     asked: Requester & { target: string; job: string },

@@ -14,10 +14,13 @@ import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts
 import { type LifeContext, replace } from './replace.ts';
 import { TakeOffs } from './take-offs.ts';
 
-/** Wait after a step of a replacement met a fault. */
+/** Delay before retrying a replacement step after a fault. */
 const PAUSE_MS = 500;
 
-/** The commands about the life of builds, and what finishes them. While no build is barred, a turn costs nothing. */
+/**
+ * Handles the commands that admit, retire and revoke builds, and completes their work. While no build is retired or
+ * revoked, a turn costs nothing.
+ */
 export class ReleaseDesk implements ReleasesApi {
   readonly book: ReleaseRegistry;
   readonly takeOffs: TakeOffs;
@@ -26,7 +29,10 @@ export class ReleaseDesk implements ReleasesApi {
   #isEnding = false;
   /** Changes run one after the other. */
   #work: Promise<unknown> = this.#started.promise;
-  /** For each build that is not seen gone: the targets whose next turn may end that, and who waits for it. */
+  /**
+   * For each build not yet confirmed gone: the targets whose next turn may change that, and the promise that callers
+   * wait on.
+   */
   readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
 
   constructor(around: Omit<LifeContext, 'book'>) {
@@ -39,7 +45,10 @@ export class ReleaseDesk implements ReleasesApi {
     return this.book.barred;
   }
 
-  /** The actors have their records. Builds that an older Idunn deployed get theirs now. */
+  /**
+   * Called once the actors have loaded their records. Creates the missing records of builds that an older Idunn
+   * deployed.
+   */
   start(): void {
     const { core, actors } = this.#at;
     const targets = [...actors.values()].flatMap(({ record }) => record?.value ?? []);
@@ -117,7 +126,7 @@ export class ReleaseDesk implements ReleasesApi {
     const { build } = found.value.value;
     const stale = command.expect ? await whyChanged(journal, command.expect, 'release', build) : null;
     const untrusted = command.verb === 'admit' ? await trust?.whyNoneTrusts(this.#view(found.value).uses) : null;
-    // Nothing is awaited from here to the commit of a revocation, so no handover begins unseen in between.
+    // There is no `await` from here to the revocation's commit, so no handover can start unnoticed in between.
     const view = this.#view(found.value);
     const why = command.whyForbidden?.(view) ?? stale ?? whyUnchangeable(command, view, reader.options.observerTarget);
     if (why !== null) return refused(why);
@@ -129,7 +138,7 @@ export class ReleaseDesk implements ReleasesApi {
       await this.book.copy(build);
       return ok({ ...view, changed: false });
     }
-    // A copy that outlived the commit would revoke the build again at the next start.
+    // Delete the revocation's copy first. If it outlived the commit, it would revoke the build again at the next start.
     if (view.state === 'revoked' && next.value.state !== 'revoked') await ports.revocations?.forget(build);
     const options = { targets: view.uses.map(({ target }) => target), guards: guardsOf(command, 'release', build) };
     if (!(await this.book.write(next.value, options))) return null;
@@ -150,7 +159,10 @@ export class ReleaseDesk implements ReleasesApi {
     return releaseView({ ...this.#at, barred: this.barred }, held, holdingsOf(this.#at.actors, build).get(build) ?? []);
   }
 
-  /** A build that is barred also bars the source of deployments that have no build yet. */
+  /**
+   * Also wakes actors with running transactions: barring a build bars its source for deployments that have no build
+   * yet.
+   */
   #changed(build: Digest): void {
     const holders = new Set((holdingsOf(this.#at.actors, build).get(build) ?? []).map(({ actor }) => actor));
     for (const actor of this.#at.actors.values()) if (holders.has(actor) || actor.runs.size > 0) actor.wake();
@@ -164,7 +176,7 @@ export class ReleaseDesk implements ReleasesApi {
     return watch.next.promise;
   }
 
-  /** Something has happened that concerns the build. */
+  /** Called after an event that concerns the build. Wakes waiters and advances a replacement. */
   #look(build: Digest): void {
     const { core } = this.#at;
     this.#watched.get(build)?.next.resolve();
@@ -189,7 +201,7 @@ export class ReleaseDesk implements ReleasesApi {
   }
 }
 
-/** Nothing is left to wait for, but for machines that are silent. */
+/** True if nothing is left to wait for except silent machines. */
 const isSettled = ({ unseen, replacing }: ReleaseView): boolean =>
   unseen.length === 0 ? !replacing : unseen.every(({ silent }) => silent === true);
 

@@ -20,7 +20,7 @@ import type { IncidentTracker } from '../incidents/incident-tracker.ts';
 import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
 import type { Library } from '../library.ts';
 
-/** What of the engine's core the records need. */
+/** The part of the engine's core that the `release` records need. */
 export interface LifeCore {
   readonly ports: FleetPorts;
   readonly journal: Journal;
@@ -31,7 +31,7 @@ export interface LifeCore {
   fault(fault: unknown, target: string): void;
 }
 
-/** Wait after the store could not be read. */
+/** Delay before retrying a failed read of the store. */
 const PAUSE_MS = 500;
 
 /** The `release` records, all in memory, so that no decision reads one. The store checks them in every commit. */
@@ -39,7 +39,7 @@ export class ReleaseRegistry {
   readonly #core: LifeCore;
   readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
   readonly #onChange: (build: Digest) => void;
-  /** Another object after each change, so that an actor can tell whether its evidence is still true. */
+  /** Replaced by a new object on each change, so that an actor can detect stale evidence by identity. */
   barred: BarredBuilds | undefined;
 
   constructor(core: LifeCore, onChange: (build: Digest) => void) {
@@ -47,7 +47,10 @@ export class ReleaseRegistry {
     this.#onChange = onChange;
   }
 
-  /** Revokes again what the records have forgotten. It runs before any actor decides. */
+  /**
+   * Loads the records, and reapplies from their copies any revocations that the store has lost. Runs before any actor
+   * decides.
+   */
   async load(): Promise<void> {
     const { journal, ports } = this.#core;
     const all = await journal.all('release');
@@ -71,12 +74,15 @@ export class ReleaseRegistry {
     return [...this.#held.keys()];
   }
 
-  /** For the `requires` of a commit that gives the build something (I13). */
+  /** The `requires` entry for a commit that grants something to the build (I13). */
   required(build: Digest): RequiredRecord {
     return unchanged('release', build, this.get(build));
   }
 
-  /** What a commit that takes a transaction from `before` to `after` requires. A build's first one makes its record. */
+  /**
+   * The requirements of a commit that moves a transaction from `before` to `after`. A build's first such commit creates
+   * its record.
+   */
   termsOf(before: TransactionRecord, after: TransactionRecord, e: DeployEvidence) {
     const [from, to] = [subjectOf(before), subjectOf(after)];
     const builds = new Set([from?.build, to?.build].filter((build) => build !== undefined));
@@ -85,14 +91,16 @@ export class ReleaseRegistry {
     return { requires: [...builds].map((build) => this.required(build)), first, creations: first.map(creation) };
   }
 
-  /** The records were written; `generations` ends with theirs. */
+  /** Caches records that were just written. Their generations are the last entries of `generations`. */
   created(records: readonly ReleaseRecord[], generations: readonly number[]): void {
     for (const [index, value] of records.entries()) {
       this.#take(value.build, { value, generation: generations.at(index - records.length) ?? 0 });
     }
   }
 
-  /** Makes the records of builds that were sealed outside a deployment, or by an Idunn that kept none. */
+  /**
+   * Creates the records of builds that were sealed outside a deployment, or by an Idunn version without such records.
+   */
   async add(builds: readonly { readonly build: Digest; readonly plan: Digest }[]): Promise<void> {
     const { library, journal, ports } = this.#core;
     const one = async ({ build, plan: digest }: (typeof builds)[number]): Promise<void> => {
@@ -109,7 +117,7 @@ export class ReleaseRegistry {
     }
   }
 
-  /** One commit changes the record and enters that in the history. `false`: something else had changed. */
+  /** Writes the record and its history entry in one commit. Returns `false` on a conflict. */
   async write(record: ReleaseRecord, more: WriteOptions = {}): Promise<boolean> {
     const { journal, ports } = this.#core;
     const { build } = record;
@@ -127,7 +135,7 @@ export class ReleaseRegistry {
     }
   }
 
-  /** A commit met a conflict. If it was on a build's record, that is read again. */
+  /** Called after a commit conflict. Reloads the conflicting record if it belongs to a build. */
   async conflicted({ kind, id }: RecordKey): Promise<void> {
     if (kind === 'release') await this.reread(id as Digest);
   }
@@ -137,13 +145,16 @@ export class ReleaseRegistry {
     if (held !== null) this.#take(build, held);
   }
 
-  /** A commit whose answer was lost may have been taken. */
+  /** Reloads the record, because a commit whose reply was lost may have succeeded. */
   #recover(build: Digest): void {
     if (this.#core.stopped) return;
     this.reread(build).catch(() => this.#core.ports.timers.after(PAUSE_MS, () => this.#recover(build)));
   }
 
-  /** A revocation holds without its copy. A repeat of the command tries again, and so does the next start. */
+  /**
+   * Writes a revocation's copy. The revocation is valid without it. After a failure, a repeated command or the next
+   * start retries.
+   */
   async copy(build: Digest): Promise<void> {
     const record = this.get(build)?.value;
     if (record?.state !== 'revoked') return;
@@ -171,17 +182,17 @@ export class ReleaseRegistry {
 }
 
 interface WriteOptions {
-  /** Whose history gets the entry. */
+  /** The targets whose history gets the entry. */
   readonly targets?: readonly string[];
   readonly guards?: BatchGuards;
-  /** It comes from the copy outside the store. */
+  /** True if the record was recovered from its copy outside the store. */
   readonly recovered?: true;
 }
 
 const IDUNN = { actor: 'idunn', tenant: 'local' } as const;
-/** Commits at once, which share one sync of the disk. */
+/** Number of concurrent commits, which share one disk sync. */
 const ADDS_AT_ONCE = 64;
-/** Targets whose history names one change of a build. */
+/** Maximum number of targets whose history records one change of a build. */
 const SUBJECT_LIMIT = 256;
 
 const creation = (record: ReleaseRecord): Mutation => put('release', record.build, record, 'absent');

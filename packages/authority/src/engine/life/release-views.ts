@@ -18,7 +18,7 @@ export interface Holding extends Pick<ReleaseUse, 'role' | 'plan'> {
 
 export type Actors = ReadonlyMap<string, TargetActor>;
 
-/** Who uses which build, from what the actors have in memory. Nothing is awaited, so it is true of one instant. */
+/** The users of each build, from the actors' memory. Synchronous, so the result is a consistent snapshot. */
 export function holdingsOf(actors: Actors, only?: Digest): ReadonlyMap<Digest, readonly Holding[]> {
   const all = new Map<Digest, Holding[]>();
   for (const actor of actors.values()) {
@@ -60,7 +60,7 @@ export function releaseView(
   return { ...about, ...requesterIn(record), since: isoAt(record.at), replacing: isReplacing, failure, uses, unseen };
 }
 
-/** A deployment that is under way replaces the build by itself. */
+/** The build that would replace `build`. A deployment in progress replaces it without further action. */
 function successorOf(first: TargetActor | undefined, build: Digest, barred: BarredBuilds | undefined): Digest | null {
   if (first === undefined || first.record === null) return null;
   const { head } = first;
@@ -76,7 +76,7 @@ function waitOf({ runs, record }: TargetActor): string {
   return run.waiting === null ? `${run.tx.id}, in ${run.tx.state.phase}` : run.waiting.wait.what;
 }
 
-/** Records that came back from a backup do not say which build an unknown process runs (I10). */
+/** Records restored from a backup do not show which build an unrecorded process runs (I10). */
 function strangerOn({ incidents }: EngineCore, target: string): string | null {
   const causes = incidents.causes(target);
   const isThere = causes.has('unrecorded-process') || causes.has('lease-row-unexpected');

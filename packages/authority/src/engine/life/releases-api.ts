@@ -5,32 +5,32 @@ import type { WithPreconditions } from '../../records/preconditions.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import type { Requester } from '../../records/requester.ts';
 
-/** What one target does with a build. */
+/** How one target uses a build. */
 export interface ReleaseUse {
   readonly target: string;
   readonly role: BuildRole;
-  /** The plan under which it has the build. */
+  /** The plan under which the target uses the build. */
   readonly plan: Digest;
-  /** Where it serves the build: what `--replace` would promote. */
+  /** If the target serves the build: the build that `--replace` would promote. */
   readonly replacement: Digest | null;
-  /** Only from `show`, and only where the target's policy says anything of the build. */
+  /** Set only by `show`, and only if the target's policy applies to the build. */
   readonly trust?: TrustVerdict;
 }
 
-/** The life of one build as people see it. */
+/** One build's lifecycle, for display. */
 export interface ReleaseView
   extends Pick<ReleaseRecord, 'build' | 'state' | 'source' | 'package' | 'sealedFor'>,
     Requester {
-  /** Of its record; for preconditions. */
+  /** The generation of the build's record, for preconditions. */
   readonly generation: number;
-  /** ISO 8601, when it got its state. */
+  /** When the build entered its current state, in ISO 8601. */
   readonly since: string;
-  /** It is revoked as soon as no target serves it. */
+  /** True if the build will be revoked as soon as no target serves it. */
   readonly replacing: boolean;
   /** Why the last `--replace` was given up. */
   readonly failure: Refusal | null;
   readonly uses: readonly ReleaseUse[];
-  /** Of a build that is revoked or being replaced: each target where it is not yet seen to be gone. */
+  /** For a build that is revoked or being replaced: the targets where it is not yet confirmed gone. */
   readonly unseen: readonly { readonly target: string; readonly waitsOn: string; readonly silent?: true }[];
 }
 
@@ -38,12 +38,15 @@ export type ReleaseCommand = Requester &
   WithPreconditions & {
     /** The digest, or its first digits. */
     readonly build: string;
-    /** Says why the requester may not change this build, as it is in the very commit; `null` if it may. */
+    /**
+     * Returns why the requester may not change this build, or `null` if allowed. Receives the build's state at the
+     * commit.
+     */
     readonly whyForbidden?: ((view: ReleaseView) => Refusal | null) | undefined;
   } & (
     | { readonly verb: 'revoke'; readonly inUse?: 'stop' | 'replace' | undefined }
     | { readonly verb: 'retire' }
-    /** `generation`: of the record that the requester has read, so that no later revocation is taken back. */
+    /** `generation` is that of the record that the requester read, so that a later revocation is not undone. */
     | { readonly verb: 'admit'; readonly generation: number }
   );
 
@@ -52,17 +55,17 @@ export interface ReleasesApi {
   list(): Promise<readonly ReleaseView[]>;
   /** Waits at most `withinMs` for `unseen` to become empty, and not for a machine that is silent. */
   show(build: string, withinMs?: number): Promise<Outcome<ReleaseView>>;
-  /** Answers once the change is durable. Idunn then finishes it, also after a crash. A repeat changes nothing. */
+  /** Resolves once the change is durable. Idunn then completes it, even after a crash. Idempotent. */
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
-  /** For a grant outside a transaction: what its commit must require, unless the build is revoked. */
+  /** For a grant outside a transaction: the record that its commit must require. Refuses if the build is revoked. */
   permit(build: Digest): Outcome<RequiredRecord>;
-  /** From now on `show` waits for nothing, so that a server can close. */
+  /** Makes `show` return without waiting from now on, so that a server can close. */
   endWaits(): void;
   /** The retired and revoked builds; `undefined` while there is none. */
   readonly barred: BarredBuilds | undefined;
   /**
-   * Takes each replica of a target down that serves this plan, as soon as no handover owns it. The wish is in memory
-   * only, and stands until `null` takes it back.
+   * Takes down each replica of the target that serves this plan, as soon as no handover owns it. The request is kept
+   * only in memory, until `null` cancels it.
    */
   takeOff(target: string, wish: (Requester & { readonly plan: Digest }) | null): void;
 }

@@ -35,7 +35,7 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
     const why = await replaceOn(at, target, record.build, by);
     if (why === null) continue;
     const reason = `${target} could not leave the build, which stays retired: ${why.code}: ${why.reason}`;
-    // The cause's remedy may end in a command to paste, so nothing follows it.
+    // Put the cause's remedy last, because it may end in a command to paste.
     const remedy = `Revoke now with --stop, or again after this step. ${why.remedy}`;
     const failure = refusal('release-not-replaced', reason, { remedy });
     await at.book.write({ ...record, replacing: { ...replacing, failure } }, { targets });
@@ -43,7 +43,7 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
   }
 }
 
-/** Why the target cannot leave the build; `null` while it may still. */
+/** Why the build cannot be replaced on the target, or `null` while replacement is still possible. */
 async function replaceOn(
   { core: { journal }, book, actors, submit, rollouts }: LifeContext,
   target: string,
@@ -56,7 +56,8 @@ async function replaceOn(
   }
   const actor = actors.get(target);
   if (actor === undefined || actor.record === null) return null;
-  // What is queued may replace the build. One that has its result is stuck, and gives way to the rollback.
+  // A queued transaction may replace the build, so wait. A head that already has a result is stuck, and yields to the
+  // rollback.
   if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
     const { head } = actor;
     // Only the operator overrules a policy, so a tenant waits for the stages.

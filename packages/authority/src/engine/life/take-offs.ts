@@ -19,19 +19,19 @@ interface Host {
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void;
 }
 
-/** It names a plan, because the same build may pass as another package or from another ref. */
+/** Names a plan rather than a build, because the same build may be accepted as another package or from another ref. */
 type Wish = Requester & { readonly plan: Digest };
 
 /**
- * Takes revoked builds off the targets that serve them. The build's record is the durable intent (I6): each actor
- * compares it with its own in every turn, so neither a crash nor a handover that ends late leaves one running. A
- * target on a destroyed machine is taken down the same way.
+ * Takes down targets that serve a revoked build. The build's record is the durable intent (I6). Each actor compares it
+ * with its target's record in every turn, so neither a crash nor a late handover leaves the build running. A target on
+ * a destroyed machine is taken down the same way.
  */
 export class TakeOffs {
   readonly #core: LifeCore;
   readonly #book: ReleaseRegistry;
   readonly #wishes = new Map<string, Wish>();
-  /** Targets that have the incident. */
+  /** Targets that have a `release-revoked` incident. */
   readonly #reported = new Set<string>();
 
   constructor(core: LifeCore, book: ReleaseRegistry) {
@@ -44,7 +44,10 @@ export class TakeOffs {
     else this.#wishes.set(target, wish);
   }
 
-  /** A part of the actor's turn, so that nothing else writes the target meanwhile. `null`: there is nothing to do. */
+  /**
+   * Runs within the actor's turn, so that nothing else writes the target meanwhile. Returns `null` if there is nothing
+   * to do.
+   */
   turn(actor: Host): Promise<void> | null {
     const held = actor.record;
     if (held === null) return null;
@@ -88,7 +91,9 @@ export class TakeOffs {
     actor.began({ value: target, generation: ofTarget }, { value: transaction, generation: ofTransaction });
   }
 
-  /** A target that is down although it is wanted up has an incident, until another build serves or `idunn down`. */
+  /**
+   * A target that is down but desired up has an incident, until another build serves or an operator runs `idunn down`.
+   */
   #report(record: TargetRecord): Promise<void> | null {
     const { target, down } = record;
     const revoked = down === undefined ? null : this.#revoked((down.last ?? flipsOf(record)[0])?.build);

@@ -4,33 +4,34 @@ import { type MachineLink, MachineSilent } from '../../ports/machine-link.ts';
 
 /** A silence of this length is an incident. */
 export const SILENT_INCIDENT_MS = 60_000;
-/** Past silences that are remembered. */
+/** Maximum number of past silences that are kept. */
 const SILENCES_LIMIT = 4_096;
-/** A timer that is so much overdue shows that the daemon itself stood still. */
+/** A timer this late shows that the daemon itself was stalled. */
 const STALL_MS = 250;
 
 interface Owner {
-  /** A transaction is at work on the machine. */
+  /** True while a transaction is running on the machine. */
   isAtWork(): boolean;
-  /** `anew`: the machine is back, and events and answers may have been lost. */
+  /** `anew`: the machine has reconnected, and events and replies may have been lost. */
   changed(anew: boolean): void;
 }
 
 /**
- * Whether another machine answers. The link notices a cut only after seconds, in which deadlines would run. So the
- * machine is asked for round trips while anything waits for it, and one that is late counts as silence too (I10).
+ * Tracks whether another machine responds. The link takes seconds to notice a disconnect, during which deadlines would
+ * keep running. So while anything waits for the machine, this class requests round trips, and a late one also counts as
+ * silence (I10).
  */
 export class MachineHearing {
   evidence: MachineEvidence;
   readonly #link: MachineLink;
   readonly #ports: { readonly clock: Clock; readonly timers: Timers };
   readonly #owner: Owner;
-  /** Ends each reading that is awaited. */
+  /** The reject function of each pending read. */
   readonly #readings = new Set<(silent: MachineSilent) => void>();
   /** The round trip that is due or under way. */
   #asking: { cancel(): void } | null = null;
   #cancelIncident: (() => void) | null = null;
-  /** When the machine was last taken for heard; `null` while it is. */
+  /** When the machine last counted as responsive, or `null` while it still does. */
   #unheardSinceMs: number | null = 0;
   #wasSlow = false;
   #hasMissed = false;
@@ -58,7 +59,7 @@ export class MachineHearing {
     return this.evidence.standing === 'attached';
   }
 
-  /** The answer of a reading, or `MachineSilent` as soon as the machine is taken for silent. */
+  /** Returns the result of a read, or throws `MachineSilent` as soon as the machine counts as silent. */
   async read<T>(ask: () => Promise<T>): Promise<T> {
     if (!this.isHeard || this.#isStopped) throw new MachineSilent(this.evidence.name);
     const { promise, reject } = Promise.withResolvers<never>();
@@ -71,7 +72,9 @@ export class MachineHearing {
     }
   }
 
-  /** A call threw `MachineSilent`. Nothing more is asked until the next round trip, so that no call spins. */
+  /**
+   * Called when a call throws `MachineSilent`. Blocks further calls until the next round trip, so that no caller spins.
+   */
   missed(): void {
     if (this.#isStopped) return;
     this.#hasMissed = true;
@@ -135,7 +138,7 @@ export class MachineHearing {
     this.#asking?.cancel();
     this.#asking = null;
     this.#hasMissed = false;
-    // What was asked in an earlier session is asked again.
+    // Abort the reads of the previous session, so that their callers repeat them.
     this.#endReadings();
     if (standing.kind === 'attached') {
       this.#become({ standing: 'attached', bootId: standing.bootId, attachedAtMs: this.#ports.clock.monotonicMs() });

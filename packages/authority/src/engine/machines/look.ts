@@ -7,7 +7,7 @@ import { onDuty, type TargetRecord } from '../../records/target.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import { companionsView } from '../effects/companions.ts';
 
-/** What a target's view shows of its machine. Of a silent one that is only the silence (I10). */
+/** Reads the machine-side part of a target's view. For a silent machine, reports only the silence (I10). */
 export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan: Plan | null, state: Plan['state']) {
   const { target, admitted } = record;
   const { lease, workload, route: proxy } = machineFor(core.ports, target);
@@ -25,7 +25,7 @@ export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan
   } catch (fault) {
     const machine = core.machines?.of(target)?.evidence;
     if (machine === undefined) throw fault;
-    // What one agent cannot answer must not take the status of the fleet with it.
+    // One agent's failure must not fail the status of the whole fleet.
     const { code, reason } =
       fault instanceof MachineSilent
         ? silenceOf(machine)

@@ -20,16 +20,19 @@ interface Resident {
 
 interface Surroundings {
   readonly actors: ReadonlyMap<string, Resident>;
-  /** The engine has not met this machine before. */
+  /** Called when the engine first sees this machine. */
   met(machine: MachinePorts): void;
-  /** The machine's standing has changed, or its silence has become an incident. */
+  /** Called when the machine's connection status changes, or its silence becomes an incident. */
   changed(machine: string, there: readonly Resident[], anew: boolean): void;
   barred(): Parameters<typeof isRevoked>[0]['barred'];
 }
 
-/** Where each target is, and whether that machine answers. A fleet without other machines has no entry here. */
+/** Tracks each target's machine and whether that machine responds. Empty in a single-machine fleet. */
 export class TargetMachines {
-  /** The given ports, but `machineOf` answers where the target may have processes, whatever its binding says now. */
+  /**
+   * The given ports, except that `machineOf` returns the machine where the target may have processes, regardless of its
+   * current binding.
+   */
   readonly ports: FleetPorts;
   readonly #given: FleetPorts;
   readonly #around: Surroundings;
@@ -63,14 +66,14 @@ export class TargetMachines {
     return made;
   }
 
-  /** The machine that the binding names, if that or the one that was planned for is not the record's. */
+  /** Returns the binding's machine if that machine or the planned one differs from the recorded machine. */
   boundTo({ target, machine }: TargetRecord, planned = machine): string | undefined {
     const bound = this.#given.machineOf(targetOf(target));
     const isOther = (name: string): boolean => this.#given.on(name).link !== this.#given.on(machine).link;
     return isOther(bound) || isOther(planned) ? bound : undefined;
   }
 
-  /** What the silence of a target's machine adds to its incidents; `null` while the machine is heard. */
+  /** The incident causes that a silent machine adds to a target, or `null` while the machine responds. */
   troubles({ target, record, runs }: Resident): { causes: Causes; unsure: ReadonlySet<IncidentCode> } | null {
     const machine = this.of(target)?.evidence;
     if (machine === undefined || machine.standing === 'attached' || machine.standing === 'destroyed') return null;

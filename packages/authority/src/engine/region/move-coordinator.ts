@@ -14,14 +14,14 @@ import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
 import { recordDelivery } from './record-delivery.ts';
 
-/** The engine's side of a region's moves: takes them in, and answers when they have come far enough. */
+/** The engine's side of moves in a region. Accepts each move, and replies once it has progressed far enough. */
 export class MoveCoordinator implements MovesApi {
   readonly #core: EngineCore;
   readonly #actorOf: (target: string) => TargetActor;
   readonly #listeners = new Set<(target: string) => void>();
   /** By target: resolved by the actor's next turn. */
   readonly #turns = new Map<string, PromiseWithResolvers<void>>();
-  /** What the listeners were last told of each target. */
+  /** The state of each target that the listeners were last notified of. */
   readonly #told = new WeakMap<TargetActor, string>();
 
   constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
@@ -32,18 +32,18 @@ export class MoveCoordinator implements MovesApi {
   async read(target: string): Promise<Evidence<LocalStanding>> {
     const { journal, library, ports } = this.#core;
     const record = (await journal.read('target', target))?.value;
-    // A removal spares only the receipts.
+    // A removal keeps only the receipts.
     if (record === undefined) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
     const queue = await Promise.all(record.queue.map((id) => journal.read('transaction', id)));
     const commands = queue.flatMap((held) => (held === null || isMove(held.value.request) ? [] : [held.value]));
-    // The `down` of a revoked build stands beside the queue.
+    // The `down` of a revoked build runs outside the queue.
     const beside = record.restart === null ? null : await journal.read('transaction', record.restart);
     const atWork = beside?.value.request.kind === 'down' ? beside.value : commands[0];
     const last = lastServed(record);
     const plan = last === null || record.down?.left === true ? null : await library.plan(last.plan);
     // A release without `region` takes its service out of the region.
     const isOut = plan !== null && plan.region === undefined && commands.length === 0;
-    // A hold that cannot be read holds (I8).
+    // An unreadable hold counts as engaged (I8).
     const isHeld = (await ports.freeze.readHold(target)).kind !== 'absent';
     return seen({
       state: onDuty(record) === null ? 'stopped' : 'admitted',
@@ -73,7 +73,7 @@ export class MoveCoordinator implements MovesApi {
     const revoked = whyNotPermitted({ barred: releases?.book.barred }, subject.build, 'restart');
     if (revoked !== null) return refused(revoked);
     const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
-    // The lease driver's thread and the attendant start now, and not inside the cut.
+    // Start the lease driver's thread and the attendant now, so that they do not add to the downtime of the move.
     const { lease, channel, route } = machineFor(ports, target);
     if (plan?.state) await lease.readClaim(plan.state);
     if (plan?.health.kind === 'attended') await channel.prepareToAttend?.();
@@ -116,7 +116,7 @@ export class MoveCoordinator implements MovesApi {
     this.#listeners.add(listener);
   }
 
-  /** The actor has had a turn. */
+  /** Called after an actor's turn. */
   turned(actor: TargetActor | undefined): void {
     if (actor === undefined) return;
     this.#turns.get(actor.target)?.resolve();
@@ -139,7 +139,7 @@ export class MoveCoordinator implements MovesApi {
   async #move(target: string, request: MoveRequest): Promise<Outcome<TransactionRecord | null>> {
     const { reader, journal } = this.#core;
     const actor = this.#actorOf(target);
-    // One whose answer was lost may have been taken.
+    // The move may be stored even if the store's reply was lost.
     const taken = await takeInMove(reader, target, request).finally(() => actor.invalidate());
     if (!taken.ok) return taken;
     if (taken.value === null) return ok(null);
@@ -157,7 +157,10 @@ export class MoveCoordinator implements MovesApi {
 
 const REMOVED: LocalStanding = { state: 'stopped', wanted: 'removed', admitted: null, busy: false };
 
-/** From its intent on, so that no failover starts what an operator is stopping. */
+/**
+ * A target counts as stopped from the moment the intent is recorded, so that no failover starts what an operator is
+ * stopping.
+ */
 function stoppedBy({ down }: TargetRecord, head: TransactionRecord | undefined): 'down' | 'removed' | null {
   const kind = head?.state.phase === 'stopping' || head?.state.phase === 'removing' ? head.request.kind : null;
   if (kind === 'remove') return 'removed';

@@ -9,8 +9,8 @@ import { put, type Versioned } from '../journal.ts';
 export const REGION = { actor: 'region', tenant: 'local' } as const;
 
 /**
- * Stores a move, and answers its transaction; `null` for a leave that has nothing to end. It needs no receipt, because
- * the region asks again for what it still wants. It goes ahead of the commands that have not begun: they wait for it.
+ * Stores a move and returns its transaction id, or `null` for a leave with nothing to stop. A move needs no receipt,
+ * because the region repeats any request that it still needs. A move is queued ahead of commands that have not started.
  */
 export async function takeInMove(
   context: IntakeContext,

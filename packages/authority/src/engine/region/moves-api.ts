@@ -11,40 +11,40 @@ export interface SealedPlan {
   readonly release: SealedRelease;
 }
 
-/** What this machine's records and its hold say of a target. */
+/** A target's status according to this machine's records and the target's hold. */
 export interface LocalStanding {
   readonly state: 'admitted' | 'stopped';
-  /** What an operator did. A leave is none of it. */
+  /** The state that an operator requested. A leave does not change it. */
   readonly wanted: 'running' | 'down' | 'held' | 'removed';
-  /** What is on duty, or was last. */
+  /** The release that is on duty, or was on duty last. */
   readonly admitted: { readonly plan: Digest; readonly release: Digest } | null;
-  /** An operator's command is in its queue. */
+  /** True if an operator's command is in the target's queue. */
   readonly busy: boolean;
 }
 
 export interface RegionTrouble {
   /** A service or a machine. */
   readonly subject: string;
-  /** Of the catalogue. One that is no incident's own is shown as `region-trouble`. */
+  /** A code of the catalogue. A code that is not an incident code is shown as `region-trouble`. */
   readonly code: string;
   readonly detail: string;
 }
 
-/** What a region asks of the engine. A repeat of a call joins what is at work, or finds it done. */
+/** The engine's API for a region. A repeated call joins the operation in progress, or finds it complete. */
 export interface MovesApi {
   read(target: string): Promise<Evidence<LocalStanding>>;
-  /** Runs `seal` while no release is collected, then records and retains what it answers. */
+  /** Runs `seal` with release collection blocked, then records and retains the result. */
   prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>>;
-  /** Starts the helpers that an arrival needs, and has the proxy validate its route. Nothing is served by it. */
+  /** Starts the helpers that an arrival needs, and has the proxy validate the route. No traffic is served yet. */
   stage(target: string, subject: Deployable): Promise<Outcome<'staged'>>;
-  /** The data that was installed under `stamp` becomes the known state. An arrival does that by itself. */
+  /** Records the data installed under `stamp` as the known state. An arrival does this automatically. */
   delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>>;
-  /** Answers once the program is admitted, or every process is gone. `startMs`: from its launch to its Ready. */
+  /** Resolves once the program is admitted or every process is gone. `startMs` is the time from launch to Ready. */
   arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>>;
-  /** Answers once nothing of the target can write. */
+  /** Resolves once no process of the target can write. */
   leave(target: string): Promise<Outcome<'left'>>;
-  /** What the clients of its route met since it left. */
+  /** How many requests on the target's route were held or failed since the target left. */
   switchReport(target: string): Promise<Evidence<{ readonly held: number; readonly failed: number }>>;
-  /** Told when `read` may answer something else. */
+  /** Calls `listener` when the result of `read` may have changed. */
   subscribe(listener: (target: string) => void): void;
 }

@@ -7,7 +7,10 @@ import { INTAKE_ATTEMPTS, type IntakeContext } from '../intake/intake.ts';
 import { put } from '../journal.ts';
 import { whyUnread } from '../state/state-check.ts';
 
-/** A service that is down moves without an arrival, and may not start for months (I15). A repeat writes nothing. */
+/**
+ * Records delivered data as the known state (I15). A service that is down moves without an arrival, and may not start
+ * for months. A repeat writes nothing.
+ */
 export async function recordDelivery(
   { ports, journal }: IntakeContext,
   target: string,

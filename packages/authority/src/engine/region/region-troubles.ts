@@ -3,7 +3,9 @@ import { INCIDENT_CODES, type IncidentCode } from '../../model/incident-code.ts'
 import type { Causes, IncidentTracker } from '../incidents/incident-tracker.ts';
 import type { RegionTrouble } from './moves-api.ts';
 
-/** Takes the whole list of a region's troubles each time, and keeps the incidents of their subjects in step. */
+/**
+ * Returns a function that takes the region's complete list of troubles and updates their subjects' incidents to match.
+ */
 export function troubleReporter(incidents: Pick<IncidentTracker, 'report'>): (all: readonly RegionTrouble[]) => void {
   let reported: readonly string[] = [];
   return (all) => {

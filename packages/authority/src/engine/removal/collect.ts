@@ -26,13 +26,13 @@ export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[
   return [...keep].sort();
 }
 
-/** The history names a release before it is deleted (I6). `sealed` is `null` for an unfinished installation. */
+/** Records a release in the history before it is deleted (I6). `sealed` is `null` for an unfinished installation. */
 export async function recordCollected(
   core: EngineCore,
   release: Digest,
   sealed: SealedRelease | null,
 ): Promise<boolean> {
-  // The files of a revoked build are evidence.
+  // Keep the files of a revoked build as evidence.
   if (sealed !== null && isRevoked({ barred: core.releases?.book.barred }, sealed.build)) return false;
   const body = { release, build: sealed?.build ?? null, commit: sealed?.revision ?? null };
   const about = { kind: 'release.collected', subject: sealed?.target ?? WHOLE_FLEET, actor: 'idunn', tenant: 'local' };
@@ -47,10 +47,12 @@ function releasesIn(value: unknown): readonly Digest[] {
   );
 }
 
-/** A collection reads every target. So it waits for one more conclusion with each so many targets of the fleet. */
+/**
+ * A collection reads every target. So it waits for one more finished transaction per this many targets in the fleet.
+ */
 const TARGETS_FOR_A_CONCLUSION = 100;
 
-/** Builds and collections take turns: what is being sealed has no record yet that could keep it. */
+/** Keeps builds and collections from overlapping, because a release being sealed has no record yet to protect it. */
 export class BuildGate {
   #builds = 0;
   #conclusions = Number.POSITIVE_INFINITY;
@@ -66,7 +68,10 @@ export class BuildGate {
     }
   }
 
-  /** Collects if that is due and no build is on its way; the next conclusion tries again, also after a fault. */
+  /**
+   * Collects if a collection is due and no build is in progress. The next finished transaction retries, also after a
+   * fault.
+   */
   collectWhenIdle(
     targets: number,
     mayCollect: () => boolean,
@@ -89,7 +94,7 @@ export class BuildGate {
   }
 }
 
-/** Each machine builds and collects by itself, so that a silent one holds up no other. */
+/** Each machine builds and collects independently, so that a silent machine blocks no other. */
 export class Collections {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;

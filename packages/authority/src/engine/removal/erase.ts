@@ -20,7 +20,7 @@ interface Erasing {
 const SPARED: ReadonlySet<string> = new Set<KindName>(['target', 'incident', 'stop', 'operation', 'receipts']);
 const ERASED = ok('erased' as const);
 
-/** Deletes one part of a target that is down. Each part is found by the records, which therefore go last. */
+/** Deletes one part of a target that is down. The records locate every other part, so they are deleted last. */
 export async function erase(
   context: Erasing,
   { part, transaction, by }: EffectOf<'erase'>,
@@ -37,7 +37,7 @@ export async function erase(
       return machine.removal?.removeFiles(target, by) ?? ERASED;
     case 'records':
       for (const kind of RECORD_KINDS.filter((one) => !SPARED.has(one.kind))) {
-        // They say whose logs are whose, and go with the target.
+        // Activation records map logs to their replica, so they are deleted only with the whole target.
         if (kind.kind === 'activation' && isFurther(target)) continue;
         const keys = (await recordsOf(ports.store, kind, target)).map(({ key }) => key);
         const others = keys.filter(({ id }) => id !== transaction);
@@ -61,7 +61,7 @@ async function eraseRoutes({ ports, target }: Erasing): Promise<Outcome<'erased'
   return ERASED;
 }
 
-/** Every incarnation is withdrawn, because the observer may have been away when one of them ended. */
+/** Withdraws every incarnation, because the observer may have been unreachable when one of them ended. */
 async function eraseObserved({ ports, target }: Erasing): Promise<Outcome<'erased'>> {
   const observer = ports.observerFor(target);
   const incarnations = await recordsOf(ports.store, keyOf('incarnation', ''), target);

@@ -4,7 +4,10 @@ import { targetOf } from '../../model/replica-name.ts';
 /** Records that are read, or deleted, at once. */
 const PAGE = 200;
 
-/** Every record of a kind whose `target` is this target or a replica of it; with `null`, of any. It scans. */
+/**
+ * Scans for all records of a kind that belong to this target or its replicas. If `target` is `null`, returns all of
+ * that kind.
+ */
 export async function recordsOf(
   store: Pick<RecordStore, 'list'>,
   { space, kind }: Pick<RecordKey, 'space' | 'kind'>,

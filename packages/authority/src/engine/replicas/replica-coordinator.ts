@@ -20,7 +20,7 @@ interface Surroundings {
   readonly submit: EngineApi['submit'];
 }
 
-/** Joins the actors of a target's replicas: it carries orders to the further ones, and their news back. */
+/** Coordinates the actors of a target's replicas. Passes orders to the additional replicas, and their events back. */
 export class ReplicaCoordinator implements ReplicaPort {
   readonly #core: EngineCore;
   readonly #around: Surroundings;
@@ -43,7 +43,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     return own;
   }
 
-  /** The actors of all replicas of a target, the first one first. */
+  /** The actors of all replicas of a target, starting with the first replica. */
   actorsOf(target: string): readonly TargetActor[] {
     const { actors } = this.#around;
     const first = actors.get(target);
@@ -73,7 +73,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     const { journal } = this.#core;
     const one = async (replica: number): Promise<FurtherReplica> => {
       const [name, id] = [replicaName(target.target, replica), orderId(transaction, replica)];
-      // In this order, so that the record is never older than an order that has ended.
+      // Read the order first, so that the record is never older than a finished order.
       const order = (await journal.read('transaction', id))?.value ?? null;
       const record = (await journal.read('target', name))?.value ?? null;
       return { replica, record, order, waitsOn: this.#around.actors.get(name)?.runs.get(id)?.waiting?.wait ?? null };
@@ -122,12 +122,15 @@ export class ReplicaCoordinator implements ReplicaPort {
       );
       return result.kind === 'committed' ? ok('ordered') : refused(refusal('intake-uncertain', 'Its record changed.'));
     } finally {
-      // Also after a lost answer: the order may have been taken.
+      // Invalidate even after a lost reply, because the order may have been stored.
       this.#around.actorOf(name).invalidate();
     }
   }
 
-  /** A replica's Expected is the first one's with its own number, so the observer judges each by itself (I4). */
+  /**
+   * A replica's Expected is the first replica's with its own number, so the observer judges each replica separately
+   * (I4).
+   */
   async #requestOf(
     name: string,
     transaction: string,
@@ -155,7 +158,7 @@ export class ReplicaCoordinator implements ReplicaPort {
       isStopping: () => [...(first()?.runs.values() ?? [])].some(({ tx }) => tx.state.phase === 'stopping'),
       ownerOf: async (incarnation) => {
         const owner = (await library.incarnation(incarnation))?.target ?? target;
-        // The member of a replica that the records do not know is the first one's to replace.
+        // A route member of an unrecorded replica belongs to the first replica, which replaces it.
         return (this.#around.actors.get(owner)?.record ?? null) === null || targetOf(owner) !== target ? target : owner;
       },
       contract: async () => {

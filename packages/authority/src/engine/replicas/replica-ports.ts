@@ -12,8 +12,8 @@ export interface Family extends Sharing {
 }
 
 /**
- * The ports as one replica sees them. Drivers get the target's name in the place of the replica's, so all replicas have
- * the target's signer, secrets, users, logs and stops. A target with one replica reaches the drivers directly.
+ * The ports as one replica sees them. Drivers get the target's name instead of the replica's, so all replicas share the
+ * target's signer, secrets, users, logs, freezes and holds. A target with one replica calls the drivers directly.
  */
 export function replicaPorts(
   ports: FleetPorts,
@@ -28,7 +28,7 @@ export function replicaPorts(
     const all = await real().workload.running(target);
     if (all.kind !== 'seen') return all;
     const issued = await Promise.all(all.value.map(({ activation }) => journal.read('activation', activation)));
-    // What no living replica has launched is the first one's to end.
+    // A launch that belongs to no existing replica is assigned to the first replica, which ends it.
     const owners = await Promise.all(
       issued.map(async (one) => (one === null ? null : journal.read('target', one.value.target))),
     );
@@ -48,7 +48,10 @@ export function replicaPorts(
   return renamed(ports, name, { replicas, on });
 }
 
-/** The port with `changes`. Its other methods, and those of the ports in it, never see a further replica's name. */
+/**
+ * Wraps the port and applies `changes`. Its other methods, and those of nested ports, get the target's name instead of
+ * the replica's.
+ */
 function renamed<T extends object>(port: T, name: string, changes: Partial<T> = {}): T {
   const target = targetOf(name);
   const told = (word: unknown): unknown => {
@@ -66,5 +69,5 @@ function renamed<T extends object>(port: T, name: string, changes: Partial<T> = 
   });
 }
 
-/** The ports of the fleet that are asked about a target by its name. */
+/** The fleet's ports that take a target's name. */
 const NAMING: ReadonlySet<string | symbol> = new Set<keyof FleetPorts>(['freeze', 'home']);

@@ -2,7 +2,7 @@ import { furtherUpTo, isFurther, replicaIn, replicaName, targetOf } from '../../
 import type { ReplicaCount } from '../../records/scale.ts';
 import type { Incident, ReplicaView, TargetView } from '../api.ts';
 
-/** The view of a whole target, out of that of its first replica and those of the others. */
+/** Merges the views of all replicas into the view of the whole target. */
 export async function withReplicas(
   first: TargetView,
   { count, bound, highest }: ReplicaCount,
@@ -13,7 +13,7 @@ export async function withReplicas(
   const all = [first, ...further];
   const absent = all.flatMap(({ route }) => route?.absent ?? []);
   const members = all.flatMap(({ route }) => route?.members ?? []);
-  // What cannot be read of the route or the stops is said once.
+  // Report an unreadable route, freeze or hold only once.
   const isNew = (one: Incident): boolean => !first.incidents.some(({ detail }) => detail === one.detail);
   return {
     ...first,
@@ -24,7 +24,7 @@ export async function withReplicas(
   };
 }
 
-/** `serving` is said only of what is seen running, Ready and in the route (I4). */
+/** A replica is `serving` only if it is observed running, Ready and in the route (I4). */
 function replicaView(
   { target, admitted, incarnations, route, transaction, continuity }: TargetView,
   isRouted: boolean,

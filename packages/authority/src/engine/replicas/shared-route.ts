@@ -3,10 +3,12 @@ import type { RouteContract } from '@idunn/release';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { RouteMember, RouteObservation, RoutePort, Staged } from '../../ports/route-port.ts';
 
-/** The router chooses who answers, so a replica asks up to so many times for each member. */
+/**
+ * Maximum probes per route member. The router chooses the member, so a replica may need several probes to reach itself.
+ */
 const LOOKS_PER_MEMBER = 4;
 
-/** What the replicas of one target know of each other. */
+/** The state that the replicas of one target share. */
 export interface Sharing {
   /** Runs changes of the route one after the other. */
   inTurn<T>(change: () => Promise<T>): Promise<T>;
@@ -18,8 +20,8 @@ export interface Sharing {
 }
 
 /**
- * The route as one replica sees it: it reads only its own members, and what it stages joins those of the others.
- * So the decisions of a handover need not know of replicas.
+ * The route as one replica sees it. Reads return only its own members, and staged members are merged with those of the
+ * other replicas. So handover decisions need not know about replicas.
  */
 export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): RoutePort {
   let last: { readonly stage: string; readonly again: () => Promise<Outcome<Staged>> } | null = null;
@@ -37,7 +39,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
     const others = served.kind === 'seen' ? await pick(served.value.members, false) : [];
     const kept = others.map(({ incarnation, activation, backend }) => ({ incarnation, activation, backend }));
     const staged = await port.stage(targetOf(name), contract, [...kept, ...own]);
-    // A publication whose answer was lost has arrived since the reading, and this stage would undo it.
+    // A publication whose reply was lost may have been applied since the read. This stage would then undo it.
     const isStale = staged.ok && served.kind === 'seen' && staged.value.generation !== served.value.generation + 1;
     return isStale ? refused(refusal('route-unreadable', 'The route changed while it was read.')) : staged;
   }
@@ -47,7 +49,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
     if (published.ok || published.refusal.code !== 'route-stage-unknown' || last?.stage !== staged.stage) {
       return published;
     }
-    // The stage of another replica has taken its place.
+    // Another replica's stage has replaced this one, so stage again.
     const anew = await last.again();
     return anew.ok ? port.publish(anew.value) : anew;
   }
@@ -77,7 +79,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
       }),
     publish: (staged) => sharing.inTurn(() => publish(staged)),
     observe,
-    // Without state no request has to wait for a handover, and the router counts only from a hold on.
+    // A stateless target needs no hold during a handover, and the router counts requests only from a hold onwards.
     hold: async () => ok('held'),
     release: async () => ok('released'),
     switchReport: async () => absent,

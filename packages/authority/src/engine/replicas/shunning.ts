@@ -3,8 +3,9 @@ import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
 /**
- * Tells the router which replicas are degraded or silent. One that fails fast has the fewest open requests, and would
- * otherwise get the most. The router keeps this in memory only, and the route's members stay as they are.
+ * Tells the router which replicas are degraded or silent. A replica that fails fast has the fewest open requests, and
+ * would otherwise get the most traffic. The router keeps this list only in memory, and the route's members do not
+ * change.
  */
 export class Shunning {
   readonly #core: EngineCore;

@@ -74,7 +74,7 @@ export class RolloutControl implements RolloutsApi {
     return taken;
   }
 
-  /** What a command waits for that is queued behind a rollout, which may take days. */
+  /** The wait shown for a command queued behind a rollout, which may take days. */
   behind(target: string): TransactionRun['waiting'] {
     const head = this.#actors.get(target)?.head ?? null;
     if (head === null || !isInStages(head)) return null;
@@ -82,7 +82,10 @@ export class RolloutControl implements RolloutsApi {
     return { wait: wait(`the rollout ${head.id}, which is ahead`, remedy), since: head.since };
   }
 
-  /** Tells a queued command of the rollout ahead: when it joins the queue, and when that rollout changes. */
+  /**
+   * Publishes a wait event for commands queued behind a rollout: when a command is queued, and when the rollout
+   * changes.
+   */
   tellQueued(event: EngineEvent): void {
     const isRollout = event.event === 'progress' && event.step === 'rollout';
     if (!isRollout && event.event !== 'queued') return;
@@ -103,7 +106,7 @@ function stateOf(record: RolloutRecord, { state, result, ended, log }: Transacti
   return state.phase === 'aborting' || state.phase === 'returning' ? 'aborting' : record.state;
 }
 
-/** Only what the router has said lately is shown (I10). */
+/** Shows only counts that the router reported recently (I10). */
 function counted(
   record: RolloutRecord,
   state: RolloutState,

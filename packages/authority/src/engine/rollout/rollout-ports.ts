@@ -7,7 +7,7 @@ import { isInStages, isShared, type TransactionRecord } from '../../records/tran
 import type { EngineCore } from '../core.ts';
 import { endsTarget } from '../intake/intake.ts';
 
-/** `null` where the transaction can have no stages now, which costs no read. */
+/** Returns `null`, without reading anything, if the transaction cannot be in rollout stages now. */
 export function readRollout(
   { ports, journal }: EngineCore,
   tx: TransactionRecord,

@@ -8,7 +8,7 @@ export type { SideCounts };
 
 export type RolloutState = RolloutRecord['state'] | 'promoted' | 'aborting' | 'aborted';
 
-/** One rollout as people see it. Times are ISO 8601. Before its first stage a deployment has none. */
+/** One rollout, for display. Times are ISO 8601. A deployment has no such view before its first stage. */
 export interface RolloutView
   extends Pick<RolloutRecord, 'transaction' | 'target' | 'base' | 'candidate' | 'policy' | 'rules' | 'shareOf'> {
   /** Changes with every change of the record. */
@@ -18,7 +18,7 @@ export interface RolloutView
   readonly stage: number;
   /** Per cent of the traffic that the router was last seen to give the candidate; 0 outside the stages. */
   readonly share: number;
-  /** What is counted now; `null` while nothing is. `elapsedMs` may exceed `lengthMs`. */
+  /** The counts of the current window, or `null` while nothing is counted. `elapsedMs` may exceed `lengthMs`. */
   readonly window: {
     readonly elapsedMs: number;
     readonly lengthMs: number;
@@ -37,9 +37,9 @@ export type Steering = Requester & {
   readonly operationId: string;
   readonly target: string;
   readonly verb: 'pause' | 'resume' | 'advance' | 'abort';
-  /** With `advance`: past every stage, to the handover. */
+  /** With `advance`: skip all remaining stages and go to the handover. */
   readonly all?: boolean | undefined;
-  /** Taken only while the rollout has this revision; otherwise `state-changed`. */
+  /** If set, the command is refused with `state-changed` unless the rollout has this revision. */
   readonly revision?: number | undefined;
   readonly expect?: Preconditions;
 };

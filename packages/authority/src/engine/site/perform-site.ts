@@ -32,7 +32,7 @@ export async function performSite(context: Performing, effect: SiteEffect): Prom
   return effect.kind === 'serve-site' ? port.serve(plan) : port.prune(plan, effect.keep);
 }
 
-/** For a removal: the directories of every flip on record, also of a target that became a service since. */
+/** For a removal: deletes the directories of every recorded flip, even if the target has since become a service. */
 export async function eraseSites({ ports, machine, library, target }: Performing): Promise<Outcome<'pruned'>> {
   const flips = (await new Journal(ports.store).read('target', target))?.value.flips ?? [];
   const plans = await Promise.all(flips.map(({ plan }) => staticPlan(library, plan)));

@@ -11,9 +11,12 @@ import { isoAt } from '../show.ts';
 import { staticPlan } from './perform-site.ts';
 import type { StaticView } from './site-api.ts';
 
-/** No event tells that a link was replaced. What is amiss is read more often, so that its incident ends soon. */
+/**
+ * Poll intervals, because replacing a link raises no event. A faulty site is polled more often, so that its incident
+ * closes quickly.
+ */
 const LOOK_MS = { well: 30_000, amiss: 3_000 };
-/** After a boot, an upgrade or the file server's death, the driver brings the route back by itself. */
+/** Time allowed for the driver to restore the route after a boot, an upgrade or a crash of the file server. */
 const ROUTE_GRACE_MS = 15_000;
 const NO_DRIVER = unknown('this machine has no driver for static releases');
 
@@ -55,11 +58,11 @@ export async function observeSite(
     endpoint: plan.route === null ? null : `${plan.route.listen.host}:${plan.route.listen.port}`,
     served: served === null ? null : observed(served),
   };
-  // A transaction that owns the target moves the link, and says itself what it waits on.
+  // A transaction that owns the target is moving the link, and reports its own waits.
   return { view, route: plan.route, causes: target.takenBy === null ? causes : new Map() };
 }
 
-/** Keeps the incidents of static releases. It only reads: the driver keeps a site served, and no continuity does. */
+/** Reports the incidents of static releases. It only reads: the driver, not continuity, keeps a site served. */
 export class SiteWatch {
   readonly #core: EngineCore;
   readonly #timers = new Map<string, () => void>();
@@ -87,7 +90,7 @@ export class SiteWatch {
     const { record } = actor;
     const site = record === null ? null : await observeSite(this.#core, record.value);
     if (this.#core.stopped) return;
-    // A reading across a commit compares the link with a record that is out of date.
+    // A commit happened during the read, so the link was compared with an outdated record.
     if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.amiss);
     this.#report(actor.target, site?.causes ?? new Map());
     this.#lookIn(actor, site === null ? null : site.causes.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);

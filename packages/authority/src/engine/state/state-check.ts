@@ -12,19 +12,19 @@ import { type EngineCore, readOn } from '../core.ts';
 import type { GuardedEffect, StateQuestions } from './state-questions.ts';
 
 interface StateFinding extends StateEvidence {
-  /** Why the root could not be looked at. */
+  /** Why the state root could not be read. */
   readonly unread: string | null;
 }
 
 interface Memory {
   last: StateEvidence;
-  /** Where the state was when the admitted process was first seen on it. */
+  /** The state's location when the admitted process was first seen using it. */
   held?: { readonly activation: string; readonly places: StateSight['places'] };
 }
 
 const NOT_SEEN: StateEvidence = { id: null, gone: null };
 
-/** Compares what lies in a state root with the state that its target had (I15). */
+/** Compares the contents of a state root with the target's known state (I15). */
 export class StateCheck implements StateQuestions {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;
@@ -50,7 +50,7 @@ export class StateCheck implements StateQuestions {
     const actor = this.#actors.get(target);
     if (state === null || actor?.head?.request.kind === 'restore') return null;
     const found = await (lease.look?.(state) ?? lookAtClaim(lease, state));
-    // An exchange that has begun cannot be looked at, and must be finished.
+    // The root cannot be inspected once an exchange of the state has begun, and the exchange must be finished.
     if (found.kind === 'unknown' || !actor?.record) return null;
     const sight = found.kind === 'seen' ? found.value : null;
     return whyOtherState({
@@ -70,7 +70,7 @@ export class StateCheck implements StateQuestions {
     return isInDoubt ? readOn(this.#core, tx.target, () => this.look(tx.target, state, 'decision')) : last;
   }
 
-  /** Looks now, and keeps the marker's list of the stores current. Throws if the machine is silent. */
+  /** Inspects the state root now, and updates the marker's list of stores. Throws if the machine is silent. */
   async look(target: string, state: StateContract, use: Effect['kind'] | 'decision' | 'watch'): Promise<StateFinding> {
     const { ports, reader } = this.#core;
     const { lease } = machineFor(ports, target);
@@ -97,9 +97,9 @@ export class StateCheck implements StateQuestions {
     memory.last = finding;
     if (gone !== null || sight === null) return finding;
     if (use === 'watch' && running !== undefined) memory.held = { activation: running, places: sight.places };
-    // A marker that cannot be written, as on a full disk, keeps nothing from running. The next look tries again.
+    // A failed marker write, e.g. on a full disk, blocks nothing. The next check retries.
     if (sight.lacks.length > 0) {
-      // The marker is that of a removed target, and this one never had those stores.
+      // The marker belongs to a removed target, and this target never had the missing stores.
       if (use === 'prepare-lease') await lease.mark?.(state, 'accept');
     } else if (sight.owner === owner && !isDelivered(facts)) {
       const marking = markingOf(sight, use === 'watch' ? record : null);

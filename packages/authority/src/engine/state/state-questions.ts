@@ -4,7 +4,7 @@ import type { Effect } from '../../decisions/steps/effects.ts';
 import type { CommonEvidence, StateEvidence } from '../../decisions/steps/evidence.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 
-/** The effects that make, copy or open a state, and those that let a program act on it or serve from it. */
+/** The effects that create, copy or open a state, or let a program use it or serve from it. */
 const GUARDED = [
   'rehearse',
   'rehearse-migration',
@@ -21,14 +21,17 @@ export type GuardedEffect = Extract<Effect, { kind: (typeof GUARDED)[number] }>;
 
 export const isGuarded = (effect: Effect): effect is GuardedEffect => GUARDED.some((kind) => kind === effect.kind);
 
-/** Whether a state root holds the state that its target had (I15). */
+/** Checks whether a state root holds the target's known state (I15). */
 export interface StateQuestions {
-  /** Why an effect that would use the state is not carried out; `null` if it is. */
+  /** Why an effect that uses the state must not run, or `null` if it may. */
   before(target: string, effect: GuardedEffect): Promise<Refusal | null>;
   /** Why nothing may copy the state or run a command on it now; `null` if it may. */
   whyNot(target: string, state: StateContract | null): Promise<Refusal | null>;
-  /** Why a migration's backup is not put back: the root holds another state. An operator's restore may go anywhere. */
+  /**
+   * Refuses to restore a migration's backup if the root holds another state. An operator's restore is never refused
+   * here.
+   */
   beforeUndo(target: string, state: StateContract | null): Promise<Refusal | null>;
-  /** For a decision. It looks again only when planning, or when something is amiss. */
+  /** The state evidence for a decision. Inspects the root again only during planning, or when something is wrong. */
   evidence(tx: TransactionRecord, state: StateContract, rows: CommonEvidence['rows']): Promise<StateEvidence>;
 }

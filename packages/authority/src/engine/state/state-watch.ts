@@ -6,20 +6,26 @@ import type { Causes } from '../incidents/incident-tracker.ts';
 import { type StateCheck, whyUnread } from './state-check.ts';
 
 const LOOK_EVERY_MS = 2_000;
-/** Handovers use the same thread of the lease driver, so a round is spread out. In a large fleet it takes longer. */
+/**
+ * Handovers share the lease driver's thread, so each round is spread out in slices. A round takes longer in a large
+ * fleet.
+ */
 const SLICE = 10;
 const SLICE_EVERY_MS = 200;
 /** A disk may be slow for a moment. */
 const UNREADABLE_AFTER_MS = 6_000;
 const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
 
-/** Opens an incident when the state of a service is detached, replaced or mounted over. No event tells of that. */
+/**
+ * Polls each service's state, and opens an incident if it is detached, replaced or mounted over. No event reports such
+ * changes.
+ */
 export class StateWatch {
   readonly #core: EngineCore;
   readonly #check: StateCheck;
-  /** Those with a state and a replica on duty. */
+  /** The actors whose target has a state and a replica on duty. */
   readonly #watched = new Set<TargetActor>();
-  /** Those whose look of an earlier round has not ended. */
+  /** The actors whose check from an earlier round is still running. */
   readonly #busy = new Set<TargetActor>();
   /** Since when a root cannot be read, in monotonic milliseconds. */
   readonly #unreadSince = new WeakMap<TargetActor, number>();
@@ -30,14 +36,14 @@ export class StateWatch {
     this.#check = check;
   }
 
-  /** Looks now, and from then on in every round while the target is on duty. It never rejects. */
+  /** Checks the target now, and then in every round while it is on duty. Never rejects. */
   async lookAt(actor: TargetActor | undefined): Promise<void> {
     if (actor === undefined || this.#core.stopped) return;
     await this.#look(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));
     this.#schedule();
   }
 
-  /** For a status, which must not be older than its question. It does not wait for a machine that falls silent. */
+  /** Checks now, because a status must not be older than its request. Does not wait for a machine that goes silent. */
   async refresh(actor: TargetActor | undefined): Promise<void> {
     if (actor === undefined || !this.#watched.has(actor)) return;
     await readOn(this.#core, actor.target, () => this.lookAt(actor)).catch(() => undefined);
@@ -74,18 +80,18 @@ export class StateWatch {
     const isOnDuty = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isOnDuty()) this.#watched.add(actor);
     else this.#watched.delete(actor);
-    // The data of a service whose home is elsewhere is the region's, which sets it aside.
+    // If a service's home is another machine, the region owns the local data and sets it aside.
     if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
       return incidents.report(target, new Map(), 'state');
     }
-    // The look after a `down` still notes the stores as the program has left them.
+    // The check after a `down` still records the stores as the program left them.
     const found = machines?.of(target)?.isHeard === false ? null : await this.#check.look(target, plan.state, 'watch');
     if (this.#core.stopped) return;
     const unread = isOnDuty() ? (found?.unread ?? null) : null;
     if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
     this.#unreadSince.delete(actor);
     if (!isOnDuty()) return incidents.report(target, new Map(), 'state');
-    // Its machine is silent.
+    // The target's machine is silent.
     if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
     incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
   }

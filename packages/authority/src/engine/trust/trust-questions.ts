@@ -3,12 +3,15 @@ import type { TrustEvidence } from '../../decisions/checks/trust.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { ReleaseUse } from '../life/releases-api.ts';
 
-/** What the other parts of the engine ask about trust. Each answer rests on the policy of that moment. */
+/** Trust queries for the rest of the engine. Each answer uses the current policy. */
 export interface TrustQuestions {
-  /** For the build that a transaction brings; `null` if it brings none. */
+  /** The trust evidence for the build that a transaction deploys, or `null` if it deploys none. */
   evidence(tx: TransactionRecord): Promise<TrustEvidence | null> | null;
-  /** Each use of a build with what its target's policy says now. */
+  /** Adds the current verdict of the target's policy to each use of a build. */
   judged(uses: readonly ReleaseUse[]): Promise<readonly ReleaseUse[]>;
-  /** Why none of the targets that have a build would take it. Each is asked again before its own grants. */
+  /**
+   * Returns a refusal if none of the targets that use a build trusts it. Each target is checked again before its own
+   * grants.
+   */
   whyNoneTrusts(uses: readonly ReleaseUse[]): Promise<Refusal | null>;
 }

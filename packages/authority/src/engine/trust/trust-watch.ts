@@ -12,12 +12,15 @@ import type { EngineCore } from '../core.ts';
 import type { ReleasesApi, ReleaseUse } from '../life/releases-api.ts';
 import type { TrustQuestions } from './trust-questions.ts';
 
-/** Nothing tells that a trusted root or a package's documents can be read again. */
+/** Retry interval. No event signals that a trusted root or a package's documents are readable again. */
 const LOOK_AGAIN_MS = 10_000;
-/** Half a file may be a valid policy that trusts nobody. So a target is taken down only by one that lasts this long. */
+/**
+ * A policy must stay unchanged this long before it takes a target down. A half-written file may be a valid policy that
+ * trusts nobody.
+ */
 const CONFIRM_MS = 1_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['policy-unreadable', 'trust-lapsed', 'trust-unjudged']);
-/** Who takes a target down whose build has lapsed. */
+/** The requester recorded when a target is taken down because its build's trust has lapsed. */
 const BY = { actor: 'policy', tenant: 'local' } as const;
 
 interface Kept {
@@ -32,8 +35,9 @@ interface Around {
 }
 
 /**
- * Judges what serves, one build at a time: at the start, when a policy changes, and after each transaction. The policy
- * file is the durable intent of a stop (I6), so the next engine finds what this one left undone.
+ * Checks the serving builds against their policies, one at a time: at startup, when a policy changes, and after each
+ * transaction. The policy file is the durable intent of a stop (I6), so the next engine finishes any stop that this one
+ * did not.
  */
 export class TrustWatch implements TrustQuestions {
   readonly #core: EngineCore;
@@ -41,7 +45,10 @@ export class TrustWatch implements TrustQuestions {
   readonly #due = new Set<string>();
   /** For each target that must stop: the policy that says so, and since when. */
   readonly #stopping = new Map<string, { readonly policy: Digest; readonly sinceMs: number }>();
-  /** For each replica in a handover, the verdict on its successor. Only a look renews it, never the write gap. */
+  /**
+   * For each replica in a handover, the cached verdict on its successor. Only this watch refreshes it, so the write gap
+   * never waits for a check.
+   */
   readonly #kept = new Map<string, Kept>();
   readonly #timers = new Map<string, () => void>();
   #isLooking = false;
@@ -54,7 +61,7 @@ export class TrustWatch implements TrustQuestions {
 
   start(targets: Iterable<string>): void {
     const { ports, incidents } = this.#core;
-    // An incident stays open until its target has had its turn.
+    // Keep an existing incident open until its target has been checked.
     for (const { code, subject } of incidents.all()) {
       if (!CODES.has(code as IncidentCode)) continue;
       incidents.report(subject, new Map(), 'trust', CODES);
@@ -62,7 +69,7 @@ export class TrustWatch implements TrustQuestions {
     }
     this.#unsubscribe = ports.policies?.subscribe((changed) => {
       for (const target of changed) {
-        // A deployment that waits is judged again too.
+        // Wake waiting deployments, so that they are checked again too.
         for (const actor of this.#around.actorsOf(target)) actor.wake();
         this.look(target);
       }
@@ -152,7 +159,7 @@ export class TrustWatch implements TrustQuestions {
       if (verdict.kind === 'refused' && verdict.stops) wish ??= { ...BY, plan, reason: told.slice(0, 512) };
     }
     if (this.#core.stopped) return;
-    // What cannot be judged now has not ceased to be lapsed (I10).
+    // An open `trust-lapsed` incident stays open while the build cannot be judged (I10).
     const isBlind = causes.has('policy-unreadable') || causes.has('trust-unjudged');
     this.#core.incidents.report(target, causes, 'trust', new Set(isBlind ? ['trust-lapsed'] : []));
     const mustWaitMs =

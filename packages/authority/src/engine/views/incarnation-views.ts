@@ -20,7 +20,7 @@ export function incarnations(
     shown.push(incarnationView(ports, actor.target, role, subject, activation, now));
   };
   if (admitted !== null) show('admitted', admitted, admitted.document.activation);
-  // The driver saw it gone: its last word is old, whatever its age, and nothing is ready (I4).
+  // The driver saw that the process is gone. Its last report is stale however recent, and it is not Ready (I4).
   if (lost) shown.push(...shown.splice(0).map(withoutProcess));
   for (const { tx } of actor.runs.values()) {
     const candidate = candidateOf(tx);

@@ -2,7 +2,7 @@ import type { RouteContract } from '@idunn/release';
 
 type Reached = Pick<RouteContract, 'listen' | 'names' | 'prefixes' | 'protocol' | 'tls'>;
 
-/** Where clients reach a route: under its first name without a wildcard, else at the address that it listens on. */
+/** A route's URL for clients. Uses the first name without a wildcard, or else the listen address. */
 export function urlOf({ listen, names, prefixes, protocol, tls }: Reached): string {
   const scheme = protocol === 'tcp' ? 'tcp' : tls === null ? 'http' : 'https';
   const address = listen.host.includes(':') ? `[${listen.host}]` : listen.host;

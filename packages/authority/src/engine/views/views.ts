@@ -21,7 +21,7 @@ import { observeSite } from '../site/site-watch.ts';
 import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
 import { urlOf } from './route-url.ts';
 
-/** A target with no record yet: never deployed. What stops it is known all the same. */
+/** The view of a target that was never deployed and has no record. Its freezes and hold are still shown. */
 async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
   const { freeze, hold, unread } = await stopsOn(core, target, null);
   const since = isoAt(moment(core.ports.clock));
@@ -54,7 +54,7 @@ async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
   };
 }
 
-/** What could not be read when the status was asked for: told there, and not kept as an incident. */
+/** Something that could not be read for a status request. Shown in that status, but not stored as an incident. */
 interface Unread {
   readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable' | 'manager-unreachable';
   readonly detail: string;
@@ -64,7 +64,7 @@ interface Unread {
 
 const stopView = ({ by, reason, since, clearedBy }: Freeze): StopView => ({ by, reason, since, clearedBy });
 
-/** The stops on a target, each read now. */
+/** Reads a target's current freezes and hold. */
 async function stopsOn(
   { ports }: EngineCore,
   target: string,
@@ -107,7 +107,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const desired = await core.journal.read('desired', target);
   const served = admitted ?? record.down?.last ?? null;
   const plan = served === null ? null : await core.library.plan(served.plan);
-  // The data of a service that has left is the region's, which sets it aside.
+  // After a service has left, the region owns its data and sets it aside.
   const state = record.down?.left === true ? null : (plan?.state ?? null);
   const contract = plan?.route ?? null;
   const head = record.queue[0];
@@ -130,11 +130,11 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   if (route?.kind === 'unknown' && contract?.proxy === undefined) {
     unread.push({ code: 'route-unreadable', detail: route.because });
   }
-  // A proxy that is away is no trouble of a target that is down.
+  // An unreachable proxy is not an incident for a target that is down.
   if (admitted !== null && contract !== null && route !== null) unread.push(...routeTroubles(contract, route));
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
   if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
-  // What was just read of a site replaces what its watch saw earlier.
+  // The fresh site reading replaces the causes that the site watch reported earlier.
   const known = [...core.incidents.causes(target)].filter(([code]) => !code.startsWith('site-'));
   const causes = new Map<Code, string>([...known, ...actor.causes(), ...(site?.causes ?? [])]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
@@ -223,7 +223,7 @@ function driversOf(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
   const { holdsRequests, countsOpenRequests, identifiesMember } = can;
   const names = driverNamesOf(plan);
   const carried = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
-  // A manager's start is refused unless it has a control group of its own.
+  // A start through a process manager is refused unless the program gets its own control group.
   const provesAllProcessesGone = launch.manager !== undefined || can.provesAllProcessesGone;
   return {
     drivers: {
@@ -247,7 +247,7 @@ function downOf(record: TargetRecord): Pick<TargetView, 'down'> {
   return { down: { ...by, since: isoAt(at), revision: (last ?? flipsOf(record)[0])?.revision ?? null } };
 }
 
-/** Whose second freeze counts: of the deployment at work, as it was planned, else of what is admitted (I8). */
+/** The steward whose freeze also applies: from the running deployment's plan, or else from the admitted plan (I8). */
 export async function stewardOf(
   { library }: { readonly library: Pick<EngineCore['library'], 'anyPlan'> },
   tx: TransactionRecord | undefined,
@@ -271,7 +271,7 @@ function leaseOf(rows: Evidence<LeaseRows>): TargetView['lease'] {
   return { epoch: highest, activation: named, state: 'held' };
 }
 
-/** A member that the proxy sends nothing to is not shown as one (I4). */
+/** Lists members that get no traffic from the proxy under `absent`, not `members` (I4). */
 function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView['route']>, 'members' | 'absent'> {
   const shown = ({ incarnation, backend, socket }: RouteMember) => ({
     incarnation,

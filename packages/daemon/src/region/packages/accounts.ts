@@ -10,11 +10,14 @@ const LIMIT_MS = 30_000;
 
 interface Wanted {
   readonly find: (name: string) => Promise<{ readonly kind: string }>;
-  /** The name comes last. */
+  /** The account's name is the last argument. */
   readonly argv: readonly [string, ...string[]];
 }
 
-/** As `idunn setup` makes them. Only the state's group has the same number on every machine. */
+/**
+ * The accounts that a plan needs, as `idunn setup` creates them. Only the state's group has the same id on every
+ * machine.
+ */
 function accountsOf({ launch: { identity }, state }: Plan): readonly Wanted[] {
   if (identity === undefined) return [];
   const { group, users } = identity;

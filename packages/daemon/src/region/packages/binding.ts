@@ -8,7 +8,10 @@ import { keepText, readText } from './files.ts';
 import { changeInventory, readInventory, withBinding } from './inventory.ts';
 import type { PackageManifest } from './manifest.ts';
 
-/** A package's binding as it reads on this machine. Refused where the name is that of a service of its own. */
+/**
+ * A package's binding, with its paths adapted to this machine. Refuses if a local service outside the region has the
+ * same name.
+ */
 export async function arrivingBinding(
   context: DaemonContext,
   manifest: PackageManifest,
@@ -30,8 +33,8 @@ export async function arrivingBinding(
 }
 
 /**
- * Writes a package's binding into the fleet. A file that a person wrote stays, and the service runs by the package all
- * the same: an edit that was never deployed must not stop a failover.
+ * Writes a package's binding into the fleet. A file that an operator wrote is kept, but the service still runs from the
+ * package: an undeployed edit must not block a failover.
  */
 export async function placeBinding(
   context: DaemonContext,
@@ -54,7 +57,7 @@ export async function placeBinding(
   return admitted.ok ? ok('placed') : admitted;
 }
 
-/** Whether the binding, as it was last read, is in no package. A faulty one is in none. */
+/** True if the binding, as last read, matches no package. An invalid binding matches none. */
 export async function isEdited({ fleet, directories }: DaemonContext, target: string): Promise<boolean> {
   const own = fleet.last.fleet.bindings.get(target);
   return own === undefined || !(await readInventory(directories.state, target)).bindings.includes(own.digest);

@@ -4,9 +4,12 @@ import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
 import { derivedKey, type RegionKey, readRegionKeys } from '../key.ts';
 import { filesOf, keepText, readText } from './files.ts';
 
-/** What a service needs beside its package, and nobody outside the region may read. Only its home writes it. */
+/**
+ * The secrets and certificates that a service needs in addition to its package. Only the region may read them, and only
+ * the service's home writes them.
+ */
 export interface Bundle {
-  /** The stamp and the member that wrote it. */
+  /** The stamp and the member that wrote the bundle. */
   readonly stamp: number;
   readonly by: string;
   /** The packages that the home has verified. */
@@ -21,18 +24,18 @@ export interface Bundle {
 /** The newest bundle of a service that this machine has seen. */
 export interface Carried {
   readonly bundle: Bundle;
-  /** As it lies in the bucket, and the store's tag of that. */
+  /** The encrypted bundle as stored in the bucket, and its version tag there. */
   readonly sealed: string;
   readonly version: string;
-  /** When the last one of another machine came, by this machine's clock; `null`: none ever did. */
+  /** When the last bundle from another machine arrived, by this machine's clock. `null` if none has. */
   readonly receivedMs: number | null;
-  /** Its stored secrets are in this machine's store. */
+  /** True once the bundle's stored secrets are in this machine's secret store. */
   readonly isImported: boolean;
 }
 
 export const SECRETS_PREFIX = 'secrets/';
 
-/** Stands for the fleet directory in the paths of a bundle. */
+/** Placeholder for the fleet directory in the paths of a bundle. */
 export const ANY_FLEET = '/{fleet}';
 
 const placeOf = (service: string): string => `idunn.sealed-secrets/v1 ${service}`;
@@ -40,7 +43,7 @@ const placeOf = (service: string): string => `idunn.sealed-secrets/v1 ${service}
 export const sealBundle = (key: RegionKey, service: string, bundle: Bundle): string =>
   encryptFor(derivedKey(key, 'secrets'), placeOf(service), JSON.stringify(bundle));
 
-/** `null` when none of the keys sealed it. */
+/** Returns `null` if none of the keys can decrypt the bundle. */
 export function openBundle(keys: readonly RegionKey[], service: string, sealed: string): Bundle | null {
   for (const key of keys) {
     const text = decryptFor(derivedKey(key, 'secrets'), placeOf(service), sealed)?.toString() ?? null;
@@ -57,13 +60,13 @@ export async function readCarried(state: string, service: string): Promise<Carri
   return bundle === null ? null : { ...kept, bundle };
 }
 
-/** It stays sealed on the disk. */
+/** Stores the bundle on disk, still encrypted. */
 export async function keepCarried(state: string, service: string, carried: Omit<Carried, 'bundle'>): Promise<void> {
   const { sealed, version, receivedMs, isImported } = carried;
   await keepText(filesOf(state, service).secrets, JSON.stringify({ sealed, version, receivedMs, isImported }));
 }
 
-/** Names where a value comes from, alike on every machine. A value is never used for another source. */
+/** Identifies a value's source in the same way on every machine. A value is never used for a different source. */
 export function sourceId(source: SecretGrant | RouteTls['certificates'][number], fleetRoot: string): Digest {
   return digestJson(rebased({ ...source, variables: [], timeoutMs: 0 }, fleetRoot, ANY_FLEET));
 }

@@ -7,7 +7,7 @@ import { isNewer } from './packaged.ts';
 
 type Pair = Bundle['pairs'][number];
 
-/** This machine's own files of a pair, where they are newer than what came and belong together. */
+/** This machine's own certificate and key, if they are newer than the received bundle and match each other. */
 async function ownPair(files: Pair['files'], carried: Carried | null): Promise<string | null> {
   if (carried !== null && !(await isNewer(files.certificate, carried))) return null;
   try {
@@ -43,7 +43,7 @@ export async function gatherCertificates(
   return { pairs, acme };
 }
 
-/** Puts a bundle's certificates where this machine's router reads them. Files that were renewed here go first. */
+/** Writes a bundle's certificates where this machine's router reads them. Locally renewed files take precedence. */
 export async function placeCertificates(options: PackagesOptions, service: string, carried: Carried): Promise<void> {
   const { context, drivers } = options;
   if (carried.receivedMs === null) return;

@@ -10,8 +10,8 @@ import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from 
 import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
 
 /**
- * Lets the packages go that are not the last used, and whose release no rollback could ask for. A release that has run
- * here is the engine's to collect; its package goes after it.
+ * Deletes packages that are not among the most recently used and whose release no rollback could need. The engine
+ * collects a release that has run here, and its package is deleted afterwards.
  */
 export async function collectPackages(options: PackagesOptions, service: string, kept = PACKAGES_KEPT): Promise<void> {
   const { state } = options.context.directories;
@@ -38,8 +38,8 @@ export async function collectPackages(options: PackagesOptions, service: string,
 }
 
 /**
- * The home deletes the builds that are older than `keep`, and that neither it nor the claim needs. Manifests are small,
- * and say the schema of an old copy, so they stay until the service is removed.
+ * On the home, deletes builds older than `keep` that neither the home nor the claim needs. Manifests stay until the
+ * service is removed, because they are small and give the schema of old copies.
  */
 export async function cleanBucket(options: PackagesOptions, service: string): Promise<Outcome<unknown>> {
   const { context, bucket } = options;
@@ -51,7 +51,7 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   const needed = new Set<string>();
   for (const release of isRemoved ? [] : [claim.release, ...held.map((one) => one.package)]) {
     const text = await readText(filesOf(context.directories.state, service).manifest(release));
-    // Without the manifest, nobody can say which build it needs (I10).
+    // Without the manifest, the package's build is unknown, so delete nothing (I10).
     if (text === null) return ok(null);
     needed.add(PACKAGE_KEYS.build(service, manifestIn(text).build));
   }
@@ -66,7 +66,7 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   return ok(null);
 }
 
-/** Deletes what is kept of a service that was removed, or has left the region. Its directory goes last. */
+/** Deletes the stored data of a service that was removed or has left the region. Its directory is deleted last. */
 export async function forgetService(options: PackagesOptions, service: string): Promise<Outcome<unknown>> {
   const { context, bucket } = options;
   const { state } = context.directories;

@@ -11,7 +11,7 @@ export interface PackagesOptions {
     readonly router: Pick<Drivers['router'], 'reloadCertificates'>;
   };
   readonly bucket: BlobBucket;
-  /** As they were last read. */
+  /** The members as last read. */
   readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];
   readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'wanted'>[];
 }
@@ -27,14 +27,14 @@ export const isHome = (options: PackagesOptions, service: string): boolean =>
 export const unreachable = (doing: string, because: string): Outcome<never> =>
   refused(refusal('bucket-unreachable', `${doing}: ${because}.`));
 
-/** Of an object that has to be there. */
+/** Returns an object that must exist in the bucket, or a refusal. */
 export function required<T>(key: string, found: Evidence<T>): Outcome<T> {
   if (found.kind === 'seen') return ok(found.value);
   if (found.kind === 'unknown') return unreachable(`${key} was not read`, found.because);
   return refused(refusal('package-missing', `The bucket has no ${key}.`));
 }
 
-/** A disk that refuses is an answer; anything else that is thrown is a fault of ours. */
+/** Converts disk errors into a refusal. Any other error is our bug, and is rethrown. */
 export async function orNotKept<T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await work();

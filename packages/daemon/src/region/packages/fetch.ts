@@ -10,7 +10,7 @@ export async function keptManifest(state: string, service: string, release: Dige
   return text === null ? null : manifestIn(text);
 }
 
-/** A package's manifest. It is verified once, and kept with the secrets and certificates that go with it. */
+/** Fetches a package's manifest, verifies it once, and stores it with its secrets and certificates. */
 export async function fetchManifest(
   options: PackagesOptions,
   service: string,
@@ -27,7 +27,7 @@ export async function fetchManifest(
   if (!manifest.ok) return manifest;
   const received = await receiveSecrets(options, service);
   if (!received.ok) return received;
-  // A machine that was set up anew has another key. The service's home then vouches, under the region key.
+  // A reinstalled machine has a new key. The service's home then vouches for the package, under the region key.
   const isVouched = (await readCarried(state, service))?.bundle.packages.includes(release) === true;
   if (!isVouched && options.members().every((member) => member.key !== manifest.value.signer)) {
     return refused(refusal('package-damaged', `No member of the region signed the package ${release} of ${service}.`));

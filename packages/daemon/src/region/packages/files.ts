@@ -2,12 +2,12 @@ import { chmod, mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Digest, replaceFile } from '@idunn/kernel';
 
-/** A write that the disk did not take. */
+/** A disk write failed. */
 export class NotKept extends Error {}
 
 export const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
 
-/** What this machine keeps of the packages of one service. */
+/** The paths of this machine's package files for one service. */
 export function filesOf(state: string, service: string) {
   const directory = join(packagesDirectory(state), service);
   return {
@@ -33,14 +33,14 @@ export const readText = (file: string): Promise<string | null> => readFile(file,
 export const namesIn = async (directory: string): Promise<readonly string[]> =>
   (await readdir(directory).catch(absentAsNull)) ?? [];
 
-/** When a file was last written or put in its place, by this machine's clock; `null` when it cannot be looked at. */
+/** When a file was last written or moved into place, by this machine's clock. `null` if `stat` fails. */
 export const changedAtMs = (file: string): Promise<number | null> =>
   stat(file).then(
     ({ ctimeMs }) => ctimeMs,
     () => null,
   );
 
-/** Whole and durable. Whether the file was different before. */
+/** Writes a file atomically and durably. Returns whether its content changed. */
 export async function keepText(file: string, text: string, as?: 'public'): Promise<boolean> {
   if ((await readText(file)) === text) return false;
   await mkdir(dirname(file), { recursive: true, mode: as === 'public' ? 0o755 : 0o700 });
@@ -50,7 +50,10 @@ export async function keepText(file: string, text: string, as?: 'public'): Promi
   return true;
 }
 
-/** As `idunn init` makes it: a workload with a user of its own passes through the directories above. */
+/**
+ * Creates the state root as `idunn init` does. A workload with its own user must be able to traverse the parent
+ * directories.
+ */
 export async function makeStateRoot(root: string): Promise<void> {
   const first = (await mkdir(dirname(root), { recursive: true, mode: 0o711 })) ?? root;
   for (let made = dirname(root); made.length >= first.length; made = dirname(made)) {

@@ -8,8 +8,9 @@ import { type HeldPackage, readInventory } from './inventory.ts';
 type Content = Omit<Bundle, 'stamp' | 'by'>;
 
 /**
- * What another machine would need today for the admitted release, for the last package, and for `next`. Stored secrets
- * and files are read as a restart would. A command runs only for `next`, else its value is that of the last launch.
+ * Collects what another machine would need now for the admitted release, the last package and `next`. Stored secrets
+ * and files are read as for a restart. A secret's command runs only for `next`. Otherwise the value of the last launch
+ * is used.
  */
 export async function gatherBundle(
   options: PackagesOptions,

@@ -10,7 +10,7 @@ import { makeStateRoot } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst } from './inventory.ts';
 import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
 
-/** Makes a package runnable on this machine. Every step can be repeated, and the inventory says `isWhole` last. */
+/** Makes a package runnable on this machine. Every step is repeatable, and `isWhole` is set in the inventory last. */
 export async function installPackage(
   options: PackagesOptions,
   service: string,
@@ -24,7 +24,8 @@ export async function installPackage(
   const present = known?.releases[0] === undefined ? null : await mover.record(known.releases[0]);
   if (known?.isWhole === true && present !== null && (await mover.fits(known.plan))) {
     if (known !== held[0]) {
-      // The home has gone back to earlier settings. Its own file stays, and a file that cannot follow stops no start.
+      // The home has gone back to earlier settings. The home keeps its own binding file. On other machines, a failed
+      // update of that file does not block the start.
       const earlier = isHome(options, service) ? null : await keptManifest(state, service, release);
       if (earlier !== null) await placeBinding(context, earlier, 'if-unedited');
       await changeInventory(state, service, (inventory) => withFirst(inventory, known));
@@ -49,7 +50,7 @@ export async function installPackage(
   return ok({ plan: plan.value, release: sealed.value });
 }
 
-/** Everything that the machine can refuse, before the build is fetched (F1). */
+/** Plans for this machine, and runs every check that can refuse before the build is fetched (F1). */
 async function planHere({ context, drivers }: PackagesOptions, manifest: PackageManifest): Promise<Outcome<Plan>> {
   const { target } = manifest.plan;
   const barred = whyForeign(manifest, context.machine.user.uid);
@@ -64,7 +65,7 @@ async function planHere({ context, drivers }: PackagesOptions, manifest: Package
   if (!signer.ok) return signer;
   const plan = await (await drivers.mover()).relocate(theirs, bound.value);
   if (!plan.ok || plan.value.state === null) return plan;
-  // F20: where the service has been before, a missing directory may be a disk that is not mounted.
+  // F20: if the service has been here before, do not create the state root. It may be on a disk that is not mounted.
   if ((await readRecord(context.store, 'target', target)) !== null) return plan;
   const { root } = plan.value.state;
   return makeStateRoot(root).then(
@@ -89,7 +90,7 @@ function whyForeign({ plan, architecture, isRoot }: PackageManifest, uid: number
   return refused(refusal('package-unfit', reason, { remedy }));
 }
 
-/** A build that is here already, under a plan that fits no more, needs no bucket. */
+/** Reuses a local build whose plan no longer fits, which avoids a download from the bucket. */
 async function seal(
   { drivers, bucket }: PackagesOptions,
   { build, provenance }: PackageManifest,

@@ -7,7 +7,10 @@ export interface HeldPackage {
   readonly package: Digest;
   /** This machine's own plan for it. */
   readonly plan: Plan;
-  /** What was sealed of it here, under `plan` first. There are several once an interpreter was replaced. */
+  /**
+   * The releases sealed from it on this machine, starting with the one for `plan`. There are several after an
+   * interpreter was replaced.
+   */
   readonly releases: readonly Digest[];
   /** False from the intent to install until binding and release are in place. */
   readonly isWhole: boolean;
@@ -15,13 +18,16 @@ export interface HeldPackage {
 
 export interface Inventory {
   readonly schema: 'idunn.package-inventory/v1';
-  /** The one that was used last comes first. */
+  /** Most recently used first. */
   readonly held: readonly HeldPackage[];
-  /** Binding files that went into a package here, or came with one. Any other was written by a person. */
+  /**
+   * Digests of the binding files that were packaged here or arrived in a package. Any other binding was written by an
+   * operator.
+   */
   readonly bindings: readonly Digest[];
 }
 
-/** How many of the last used packages stay: the one that runs, and the one that is to follow it. */
+/** Number of most recently used packages to keep: the running one and its successor. */
 export const PACKAGES_KEPT = 2;
 const BINDINGS_KEPT = 64;
 

@@ -11,13 +11,13 @@ import { KeyWatch } from './key-watch.ts';
 import { KEY_CHANGE } from './rekey.ts';
 import { isPublished, publishSecrets, receiveSecrets } from './secrets.ts';
 
-/** A home looks at the secrets of its services at every fifth tick. */
+/** A home checks the secrets of its services on every fifth tick. */
 const TICK_MS = 1_000;
 const LOOK_TICKS = 5;
-/** The bucket is asked what the other machines have sealed. */
+/** How often the bucket is listed for secrets that other machines have sealed. */
 export const LIST_MS = 20_000;
 const CLEAN_MS = 6 * 3_600_000;
-/** A deployment stores its package before it takes a removed service's claim up again. */
+/** Grace period before cleanup. A deployment stores its package before it reactivates a removed service's claim. */
 const STORED_LATELY_MS = 600_000;
 
 export type InTurn = <T>(service: string, work: () => Promise<Outcome<T>>) => Promise<Outcome<T>>;
@@ -28,9 +28,9 @@ export class PackageKeeper {
   readonly #options: PackagesOptions;
   readonly #inTurn: InTurn;
   readonly #troubles = new Map<string, Trouble>();
-  /** By this machine's monotonic clock: when something was last done, by what it was. */
+  /** When each task last ran, by task name, on this machine's monotonic clock. */
   readonly #doneMs = new Map<string, number>();
-  /** Services at which a look is at work. One that waits for a download delays no other. */
+  /** The checks in progress, by service. A check that waits for a download delays no other. */
   readonly #looks = new Map<string, Promise<unknown>>();
   #ticks = 0;
   #ticking: Promise<void> = Promise.resolve();
@@ -60,7 +60,7 @@ export class PackageKeeper {
     this.#doneMs.set(`store ${service}`, this.#options.context.machine.clock.monotonicMs());
   }
 
-  /** Lists the bucket and looks at every service now, and answers when that is done. */
+  /** Lists the bucket and checks every service now. Resolves when done. */
   async lookAtAll(): Promise<void> {
     await Promise.all(this.#looks.values());
     const versions = await this.#list();
@@ -68,7 +68,10 @@ export class PackageKeeper {
     await Promise.all(this.#options.claims().map(({ service }) => this.#look(service, versions)));
   }
 
-  /** A look that is at work may have read the secrets before their last change. */
+  /**
+   * Waits for a running check and then checks again, because that check may have read the secrets before their last
+   * change.
+   */
   async lookAt(service: string): Promise<void> {
     await this.#looks.get(service);
     if (isHome(this.#options, service)) await this.#look(service, null);
@@ -102,7 +105,7 @@ export class PackageKeeper {
     return this.#options.context.machine.clock.monotonicMs() - (this.#doneMs.get(what) ?? -Infinity);
   }
 
-  /** The store's tag of everything that is sealed; `null` while the bucket is away. */
+  /** The version tag of every sealed object, or `null` while the bucket is unreachable. */
   async #list(): Promise<ReadonlyMap<string, string> | null> {
     const listed = await this.#options.bucket.list(SECRETS_PREFIX);
     if (listed.kind !== 'seen') return null;
@@ -126,7 +129,7 @@ export class PackageKeeper {
   }
 
   #note(service: string, outcome: Outcome<unknown>): void {
-    // A bucket that is away is said once, for the whole machine.
+    // An unreachable bucket is reported once, for the whole machine.
     if (outcome.ok || outcome.refusal.code === 'bucket-unreachable') this.#troubles.delete(service);
     else this.#troubles.set(service, { subject: service, code: outcome.refusal.code, detail: outcome.refusal.reason });
   }
@@ -153,7 +156,10 @@ export class PackageKeeper {
     return (await isPublished(options, service, version)) ? ok(null) : publishSecrets(options, service, null);
   }
 
-  /** On the home, an edit is the next deployment. Anywhere else it would be a surprise after a move. */
+  /**
+   * Reports an edited binding, except on the home, where an edit is the next deployment. Elsewhere it would be a
+   * surprise after a move.
+   */
   async #checkBinding(service: string): Promise<Outcome<unknown>> {
     const { context } = this.#options;
     const last = (await readInventory(context.directories.state, service)).held.find(({ isWhole }) => isWhole);

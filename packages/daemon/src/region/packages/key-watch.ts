@@ -2,16 +2,19 @@ import { type RegionKey, readRegionKey } from '../key.ts';
 import type { PackagesOptions } from './context.ts';
 import { takeNewKey } from './rekey.ts';
 
-/** A member whose clock is behind does not keep its router apart from the others for longer. */
+/**
+ * Maximum delay before the switch, so that a member whose clock is behind does not keep its router on the old key for
+ * longer.
+ */
 const LONGEST_WAIT_MS = 40_000;
 
-/** Takes a new region key from the bucket, and says when the routers are to use it. */
+/** Fetches a new region key from the bucket, and notifies listeners when the routers must switch to it. */
 export class KeyWatch {
   readonly #options: PackagesOptions;
   readonly #listeners = new Set<(key: RegionKey) => void>();
-  /** What the routers were last told. */
+  /** The key that the routers were last given. */
   #told: RegionKey | null = null;
-  /** Of the last change that was taken: the store's tag, its time for the routers, and when it was read here. */
+  /** The last applied key change: its version tag, the routers' switch time, and when it was read here. */
   #change: { readonly version: string; readonly fromMs: number; readonly readMs: number } | null = null;
   #next: RegionKey | null = null;
 
@@ -21,12 +24,12 @@ export class KeyWatch {
 
   onRekey = (listener: (key: RegionKey) => void): void => void this.#listeners.add(listener);
 
-  /** The routers have the key that is on the disk now. */
+  /** At startup, the routers use the key that is on disk. */
   async start(): Promise<void> {
     this.#told = await this.#present();
   }
 
-  /** `version`: the store's tag of the last change. A lost key is taken from it again. */
+  /** `version`: the version tag of the last key change. A lost key is restored from that change. */
   async listed(version: string): Promise<void> {
     if (version === this.#change?.version && (await this.#present()) !== null) return;
     const taken = await takeNewKey(this.#options);

@@ -15,16 +15,16 @@ import type { Needs } from '@idunn/region';
 import { hostInterpreters, type Plan } from '@idunn/release';
 import { hexOf } from './files.ts';
 
-/** What a member says of a release that it sealed. The digest of the signed bytes names the package. */
+/** A member's signed description of a release that it sealed. The digest of the signed bytes identifies the package. */
 export interface PackageManifest {
   readonly schema: 'idunn.package/v1';
   /** The raw public key of the member that signed. */
   readonly signer: string;
-  /** As Node.js names it. */
+  /** The CPU architecture, as in `process.arch`. */
   readonly architecture: string;
-  /** Whether that daemon was root. */
+  /** Whether the signing daemon ran as root. */
   readonly isRoot: boolean;
-  /** That machine's fleet directory. */
+  /** The signing machine's fleet directory. */
   readonly fleetRoot: string;
   readonly plan: Plan;
   /** The text of the binding file. */
@@ -47,7 +47,7 @@ export const PACKAGE_KEYS = {
 export const signManifest = (manifest: PackageManifest, key: SigningKey): string =>
   canonicalJson(signEnvelope(manifest, [key], PAYLOAD_TYPE));
 
-/** Of a text that was verified, or signed here. */
+/** Parses a manifest without verifying it. The text must have been verified or signed here. */
 export const manifestIn = (text: string): PackageManifest =>
   JSON.parse(Buffer.from(JSON.parse(text).payload, 'base64').toString());
 
@@ -73,7 +73,7 @@ export function openManifest(text: string, service: string, release: Digest): Ou
   }
 }
 
-/** The processor is named among the interpreters, so that a member can say that it lacks it. */
+/** The CPU architecture is listed among the interpreters, so that a member can report that it lacks it. */
 export const architectureNeed = (architecture: string): string => `arch:${architecture}`;
 
 export const needsOf = ({ launch, region }: Plan): Needs => ({

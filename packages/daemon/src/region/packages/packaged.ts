@@ -5,19 +5,19 @@ import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
 
-/** What the drivers ask of the packages on this machine's disk. It needs no bucket. */
+/** Queries that drivers make about the packages on this machine's disk. They need no bucket. */
 export interface PackagedFacts {
-  /** The value that came from another machine; `null` when none did, or the own file was written since. */
+  /** The value received from another machine. `null` if there is none, or if the local file was written since. */
   secret(secret: SecretGrant): Promise<Buffer | null>;
-  /** The secrets of a binding that have such a value. */
+  /** The names of a binding's secrets that have a received value. */
   secretNames(service: string): Promise<readonly string[]>;
   /** A route whose certificates came from another machine is served with this machine's copy of them. */
   route(service: string, route: RouteContract): Promise<RouteContract>;
-  /** Whether a release belongs to one of the packages that stay. */
+  /** Whether a release belongs to a retained package. */
   keeps(release: Digest): Promise<boolean>;
 }
 
-/** A file that was written since the last values came is the operator's newer word. */
+/** True if the file was written after the last bundle arrived. The operator's file then takes precedence. */
 export async function isNewer(file: string, { receivedMs }: Carried): Promise<boolean> {
   return receivedMs === null || ((await changedAtMs(file)) ?? 0) > receivedMs;
 }

@@ -14,13 +14,16 @@ import { SECRETS_PREFIX } from './carried.ts';
 import { type PackagesOptions, required, unreachable } from './context.ts';
 import { openBox, sealBox } from './sealed-box.ts';
 
-/** No service has such a name. It lies among the secrets, so that one listing shows every change. */
+/**
+ * The object key of a key change. It cannot collide with a service name. It is under the secrets prefix, so that one
+ * listing shows every change.
+ */
 export const KEY_CHANGE = `${SECRETS_PREFIX}_key`;
 const PAYLOAD_TYPE = 'application/vnd.idunn.key-change+json';
 
-/** The last new region key, with the ones before it, sealed to the own key of each member. */
+/** The newest region key and its predecessors, encrypted to each member's own key. */
 const keyChangeSchema = z.object({
-  /** When the routers begin to use it, so that they do it together. */
+  /** When the routers switch to the new key, so that they all switch together. */
   routersFromMs: z.number(),
   boxes: z.record(z.string(), z.object({ ephemeral: z.string(), encrypted: z.string() })),
 });
@@ -33,12 +36,15 @@ export interface Rekeyed {
 
 const present = ({ members }: PackagesOptions) => members().filter(({ wanted }) => wanted !== 'left');
 
-/** Makes a new region key for every member that has not left. This machine takes it from the bucket as they do. */
+/**
+ * Creates a new region key for every member that has not left. This machine then applies the change like any other
+ * member.
+ */
 export async function changeKey(options: PackagesOptions, routersFromMs: number): Promise<Outcome<Rekeyed>> {
   const { bucket, context } = options;
   const before = await bucket.get(KEY_CHANGE);
   if (before.kind === 'unknown') return unreachable('The key was not changed', before.because);
-  // What a key that this machine has not taken yet has sealed must stay readable.
+  // Apply the previous change first, so that data sealed with a key that this machine still lacks stays readable.
   if (before.kind === 'seen') await take(options, before.value.bytes);
   const members = present(options);
   if (members.every(({ key }) => key !== context.authority.record.publicKey)) {
@@ -55,7 +61,7 @@ export async function changeKey(options: PackagesOptions, routersFromMs: number)
   return taken.ok ? ok({ members: members.map(({ name }) => name), routersFromMs }) : taken;
 }
 
-/** Takes the key of the last change, if it is sealed to this machine. Answers when its routers use it. */
+/** Applies the last key change, if it is sealed to this machine. Returns when the routers must switch. */
 export async function takeNewKey(options: PackagesOptions): Promise<Outcome<number>> {
   const found = await options.bucket.get(KEY_CHANGE);
   if (found.kind === 'absent') return ok(0);
@@ -74,7 +80,7 @@ async function take(options: PackagesOptions, bytes: Uint8Array): Promise<Outcom
   }
   const keys: readonly RegionKey[] = JSON.parse(text);
   const own = await readRegionKeys(directories.state);
-  // An old change that somebody puts back brings no old key back into use.
+  // Ignore a known key, so that replaying an old change cannot bring an old key back into use.
   const written = own.includes(keys[0] ?? '') ? ok(null) : await writeRegionKey(directories.state, ...keys);
   return written.ok ? ok(change.routersFromMs) : written;
 }

@@ -57,7 +57,7 @@ export function sealBox(recipient: string, text: string): SealedBox {
   };
 }
 
-/** `null` when it is for somebody else. */
+/** Returns `null` if the box is for another recipient. */
 export const openBox = (recipient: string, privateKey: KeyObject, { ephemeral, encrypted }: SealedBox): string | null =>
   decryptFor(
     sharedKey(exchangeSecretOf(privateKey), publicKeyOf(ephemeral), ephemeral),

@@ -9,7 +9,9 @@ import { gatherBundle } from './gather.ts';
 import type { HeldPackage } from './inventory.ts';
 import { takeNewKey } from './rekey.ts';
 
-/** The bucket's bundle of a service, as far as this machine can open it. `null`: there is none. */
+/**
+ * A service's bundle in the bucket, or `null` if there is none. `bundle` is `null` if this machine cannot decrypt it.
+ */
 type Found = (Pick<Carried, 'sealed' | 'version'> & { readonly bundle: Carried['bundle'] | null }) | null;
 
 async function find(options: PackagesOptions, service: string): Promise<Outcome<Found>> {
@@ -32,7 +34,8 @@ async function accept(options: PackagesOptions, service: string, found: Found): 
   const { bundle } = found;
   const ownStamp = isHome(options, service) ? claimOf(options, service)?.stamp : undefined;
   if (bundle.stamp < (known?.bundle.stamp ?? 0) || bundle.stamp === ownStamp) return;
-  // A write of this machine whose answer was lost brings nothing new. After it was set up anew, it does.
+  // Ignore this machine's own write whose reply was lost. After a reinstall, its own bundle is new to it and is
+  // accepted.
   if (known !== null && bundle.by === ownName(options)) return;
   const carried = { ...found, bundle, receivedMs: machine.clock.wallMs(), isImported: false };
   await placeCertificates(options, service, carried);
@@ -42,7 +45,7 @@ async function accept(options: PackagesOptions, service: string, found: Found): 
 const unopened = (service: string): Outcome<never> =>
   refused(refusal('region-key-unusable', `The secrets of ${service} are sealed with a key that this machine lacks.`));
 
-/** Takes in what the home of a service has sealed. */
+/** Fetches and stores the bundle that the service's home has sealed. */
 export async function receiveSecrets(options: PackagesOptions, service: string): Promise<Outcome<'received'>> {
   const found = await find(options, service);
   if (!found.ok) return found;
@@ -51,7 +54,10 @@ export async function receiveSecrets(options: PackagesOptions, service: string):
   return ok('received');
 }
 
-/** Puts the stored secrets that came into this machine's store, once: what is set here afterwards stays. */
+/**
+ * Imports the received stored secrets into this machine's store. Runs once per bundle, so values set here afterwards
+ * are kept.
+ */
 export async function importSecrets({ context }: PackagesOptions, service: string): Promise<Outcome<'imported'>> {
   const carried = await readCarried(context.directories.state, service);
   if (carried === null || carried.isImported) return ok('imported');
@@ -66,7 +72,10 @@ export async function importSecrets({ context }: PackagesOptions, service: strin
   return ok('imported');
 }
 
-/** Seals a service's secrets and certificates into the bucket, unless they are there. `next`: a package to come. */
+/**
+ * Encrypts a service's secrets and certificates and uploads them, unless the bucket already has them. `next`: a package
+ * about to be deployed.
+ */
 export async function publishSecrets(
   options: PackagesOptions,
   service: string,
@@ -75,7 +84,7 @@ export async function publishSecrets(
   const { state } = options.context.directories;
   const claim = claimOf(options, service);
   const isClaimed = claim !== undefined && claim.wanted !== 'removed';
-  // The claim will refuse this machine, and the home's secrets must stay.
+  // The claim will refuse this machine, so do not overwrite the home's secrets.
   if (isClaimed && !isHome(options, service)) return ok('published');
   const found = await find(options, service);
   if (!found.ok) return found;
@@ -84,11 +93,12 @@ export async function publishSecrets(
   const stamp = claim?.stamp ?? 1;
   const there = found.value;
   if ((there?.bundle?.stamp ?? 0) > stamp) return ok('published');
-  // Only a machine that runs the service has all that such a bundle may hold.
+  // Only a machine that runs the service may replace a bundle that it cannot decrypt, because only it has all the
+  // contents.
   if (there?.bundle === null && next === null && (await admittedOf(options.context.store, service)) === null) {
     return unopened(service);
   }
-  // Otherwise a bundle is what is left of a removed service, or of a first deployment that came to nothing.
+  // Without a claim, the bundle is left over from a removed service or a failed first deployment.
   if (isClaimed) await accept(options, service, there);
   const imported = await importSecrets(options, service);
   if (!imported.ok) return imported;
@@ -111,7 +121,10 @@ export async function publishSecrets(
   return ok('published');
 }
 
-/** Whether the bucket's bundle, by its `version`, is what this home would publish now. It asks only the disk. */
+/**
+ * True if the bucket's bundle, identified by `version`, equals what this home would publish now. Reads only the local
+ * disk.
+ */
 export async function isPublished(options: PackagesOptions, service: string, version: string | null): Promise<boolean> {
   const { state } = options.context.directories;
   const known = await readCarried(state, service);

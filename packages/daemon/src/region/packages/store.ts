@@ -7,7 +7,7 @@ import { changeInventory, type HeldPackage, readInventory, withBinding, withFirs
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
 import { publishSecrets } from './secrets.ts';
 
-/** The inventory names a package only when build, manifest and secrets are in the bucket. */
+/** Uploads a package. The inventory lists it only after its build, manifest and secrets are in the bucket. */
 export async function storePackage(
   options: PackagesOptions,
   service: string,
@@ -19,7 +19,7 @@ export async function storePackage(
   const found = known === undefined ? await describe(options, service, sealed) : ok(known);
   if (!found.ok) return found;
   const one = found.value;
-  // An older one may have been cleaned out of the bucket by a later home.
+  // Upload an older package again, because a later home may have deleted it from the bucket.
   const isThere = known !== undefined && (known === held[0] || known.package === claimOf(options, service)?.release);
   if (!isThere) {
     const uploaded = await upload(options, service, one.package, sealed.release);
@@ -31,7 +31,7 @@ export async function storePackage(
   return ok({ release: one.package, needs: needsOf(one.plan) });
 }
 
-/** Signs the manifest of a release of this machine, and keeps it. */
+/** Creates, signs and stores the manifest of a local release. */
 async function describe(
   { context, drivers }: PackagesOptions,
   service: string,
@@ -70,7 +70,7 @@ async function describe(
   return ok({ package: digestBytes(text), plan, releases: [ref.release], isWhole: true });
 }
 
-/** The build first: whoever finds a manifest finds its build. */
+/** Uploads the build before the manifest, so that every manifest in the bucket has its build. */
 async function upload(
   { context, drivers, bucket }: PackagesOptions,
   service: string,
@@ -88,7 +88,7 @@ async function upload(
     const stored = archive.ok ? await bucket.upload(key, archive.value) : archive;
     if (!stored.ok) return stored;
   }
-  // The key is the digest of the bytes, so a refusal says that they are there.
+  // The key is the digest of the bytes, so a refused write means that the same bytes are already there.
   const put = await bucket.put(PACKAGE_KEYS.manifest(service, release), Buffer.from(text), { absent: true });
   return put.kind === 'unknown' ? unreachable(`The package of ${service} was not stored`, put.because) : ok('stored');
 }

@@ -19,7 +19,7 @@ import { countProcesses, type Privilege, type SandboxContext } from './words.ts'
 
 export interface SandboxDeps extends Launcher {
   readonly groups: GroupDeps;
-  /** What no mount may show, as it is now: the fleet's directories, states and secrets. */
+  /** Returns the current paths that no mount may expose: the fleet's directories, states and secrets. */
   readonly hidden: () => readonly string[];
   readonly clock: Clock;
   readonly timers: Timers;
@@ -50,7 +50,10 @@ export const sandboxed = (deps: SandboxDeps): Confinement<BubblewrapGrant> => ({
   },
 });
 
-/** Limits of groups; answers a limit of processes that only the user namespace's own count can hold. */
+/**
+ * Creates the control groups with their limits. Returns the process limit if only the user namespace's process count
+ * can enforce it.
+ */
 function hold(group: StepGroup, limits: StepLimits, privilege: Privilege): Outcome<number | null> {
   const held = group.make(limits);
   if (held.ok) return ok(null);
@@ -59,7 +62,7 @@ function hold(group: StepGroup, limits: StepLimits, privilege: Privilege): Outco
   return others.ok ? ok(limits.processes) : others;
 }
 
-/** What a step sees, and where its program is in it. */
+/** What a step can see in its sandbox, and the path of its program there. */
 interface View {
   readonly shown: readonly Shown[];
   readonly devices: NonNullable<SandboxContext['devices']>;
@@ -95,7 +98,7 @@ async function whatIsShown(
 interface Prepared extends View {
   readonly group: StepGroup;
   readonly egress: Egress | null;
-  /** A process limit that no group holds. */
+  /** A process limit that no control group enforces. */
   readonly counted: number | null;
 }
 
@@ -134,7 +137,10 @@ function killLauncher(child: ChildProcess): void {
   if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) child.kill('SIGKILL');
 }
 
-/** The launcher ended: everybody behind it ends now, is seen gone, and what was made for the step goes. */
+/**
+ * Runs after the launcher exits. Kills all remaining processes, confirms that they are gone, and removes the step's
+ * resources.
+ */
 async function clear(
   deps: SandboxDeps,
   { request, grant, paths }: RunContext,
@@ -164,7 +170,7 @@ async function clear(
   };
 }
 
-/** The launcher carries the program's exit on; when the program never began, the exit is the launcher's own. */
+/** The launcher passes on the program's exit status. If the program never started, the status is the launcher's own. */
 function meaningOf(exit: Ended, began: boolean): Ended {
   if (began || exit.error !== null || exit.by !== null) return exit;
   return { ...exit, error: 'bubblewrap could not make its sandbox; the last lines show its error' };

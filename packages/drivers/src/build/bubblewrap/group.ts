@@ -15,14 +15,14 @@ import {
 import { dropLimits, holdLimits } from '../../system/linux/limits.ts';
 import { END_LIMIT_MS } from './init-process.ts';
 
-/** Where this machine lets the groups of steps be made, found once by trying. */
+/** Where this machine allows the control groups of steps to be created. Probed once. */
 export interface GroupDeps {
   readonly fleet: string;
   readonly hierarchies: readonly Hierarchy[];
   readonly room: { readonly hierarchy: Hierarchy; readonly path: string } | null;
 }
 
-/** Apart from the groups of activations, which belong to programs that outlive the daemon. */
+/** Separate from the groups of activations, whose programs outlive the daemon. */
 const roomName = (fleet: string): string => `${fleet}-steps`;
 
 export function findGroupDeps(fleet: string, delegated?: string | null): GroupDeps {
@@ -41,7 +41,7 @@ export class StepGroup {
     this.#stage = stage;
   }
 
-  /** Makes the groups with their limits; refused by name where one cannot be held. */
+  /** Creates the groups with their limits. If a limit cannot be enforced, the refusal names it. */
   make(limits: StepLimits): Outcome<'made'> {
     const { room, hierarchies } = this.#deps;
     const unified = room === null ? null : { hierarchy: room.hierarchy, path: join(room.path, this.#stage) };
@@ -55,7 +55,7 @@ export class StepGroup {
     return ok('made');
   }
 
-  /** Whatever `act` spawns is born inside. */
+  /** Every process that `act` spawns starts inside the groups. */
   inside<T>(act: () => T): T {
     return bornInside(this.#groups, act);
   }
@@ -65,7 +65,7 @@ export class StepGroup {
     if (directory !== null) killGroup(directory);
   }
 
-  /** Whether it was seen empty in time; `null` where there is no group that could tell. */
+  /** Whether the group became empty in time. `null` if there is no group to check. */
   async empty(timers: Timers): Promise<boolean | null> {
     const directory = this.#directory;
     return directory === null ? null : (await whenEmpty(directory, END_LIMIT_MS, timers)).kind === 'absent';

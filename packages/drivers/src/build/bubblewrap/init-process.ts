@@ -5,9 +5,9 @@ import type { ProcessIdentity } from '@idunn/readiness';
 import { z } from 'zod';
 import { identify, ownStandpoint, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
 
-/** Beside the tree, where no step can reach it: who the first process of the running sandbox is. */
+/** The file that identifies the running sandbox's first process. It is outside the tree, where no step can reach it. */
 const RECORD = 'sandbox';
-/** How often the end of a process is looked for: the daemon is not its parent. */
+/** Poll interval for a process's exit, needed because the daemon is not its parent. */
 const LOOK_MS = 5;
 /** A killed process that is still there after so long is stuck in the kernel. */
 export const END_LIMIT_MS = 30_000;
@@ -22,8 +22,8 @@ const record = z.strictObject({
 });
 
 /**
- * The sandbox's first process, the inner init: when it is gone, the kernel has ended every process of its pid
- * namespace. The end of bubblewrap itself says nothing.
+ * The sandbox's first process, the inner init. Once it is gone, the kernel has ended every process in its pid
+ * namespace. The exit of bubblewrap itself proves nothing.
  */
 export class InitProcess {
   readonly #identity: ProcessIdentity;
@@ -34,7 +34,10 @@ export class InitProcess {
     this.#from = from;
   }
 
-  /** Bubblewrap names it before it lets it begin; kept in the stage, so that a later daemon finds exactly it (F12). */
+  /**
+   * Bubblewrap reports the pid before it lets the process start. Its identity is saved in the stage, so that a later
+   * daemon finds exactly this process (F12).
+   */
   static async of(pid: number, stageRoot: string, clock: Clock): Promise<InitProcess | null> {
     const from = ownStandpoint(clock.bootId);
     const identity = identify(pid, null, from);
@@ -43,7 +46,7 @@ export class InitProcess {
     return new InitProcess(identity.value, from);
   }
 
-  /** The one that a dead daemon's step left its record of, whether it still lives or not. */
+  /** The init process recorded by a step of a crashed daemon, whether or not it still runs. */
   static async leftIn(stageRoot: string, clock: Clock): Promise<InitProcess | null> {
     const text = await readFile(join(stageRoot, RECORD), 'utf8').catch(() => null);
     if (text === null) return null;

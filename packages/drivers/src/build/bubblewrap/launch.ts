@@ -19,7 +19,7 @@ export interface Launched {
   readonly status: SandboxStatus;
 }
 
-/** Starts a command in a sandbox of its own, born inside the group; `mark` is the launcher's whole environment. */
+/** Starts a command in its own sandbox, inside the control group. `mark` is the launcher's entire environment. */
 export function launchSandbox(
   { bubblewrap, privilege, seccomp }: Launcher,
   context: Omit<SandboxContext, 'privilege' | 'filtered'>,
@@ -33,7 +33,7 @@ export function launchSandbox(
   const child = withNothing((nothing) =>
     group.inside(() =>
       spawn(bubblewrap, ['--args', String(DESCRIPTORS.words), '--', ...asNobody, ...command], {
-        // The launcher is known by it; the program's own environment comes from the words.
+        // The mark identifies the launcher. The program's own environment comes from bubblewrap's arguments.
         env: mark,
         cwd: '/',
         detached: true,
@@ -47,7 +47,9 @@ export function launchSandbox(
   return { child, status: readStatus(child.stdio[DESCRIPTORS.status] as Readable | null) };
 }
 
-/** Hands the launcher bytes; one that is gone already does not take them, and its exit says why. */
+/**
+ * Writes bytes to the launcher. Write errors are ignored, because the exit status of a dead launcher gives the cause.
+ */
 function give(child: ChildProcess, descriptor: number, bytes: string | Buffer): void {
   const pipe = child.stdio[descriptor] as Writable | null | undefined;
   pipe?.on('error', () => undefined);

@@ -7,9 +7,8 @@ import { STEP_USER } from './places.ts';
 const SLASH = Buffer.from('/');
 
 /**
- * Gives a part of the stage to the user that steps run as, links themselves included and never what they lead to. No
- * process of a step lives meanwhile; the directories above are Idunn's alone, so that nobody else of that user can
- * come near.
+ * Changes the owner of part of the stage to the steps' user. Changes symlinks themselves, never their targets. No step
+ * process runs meanwhile. Only Idunn can enter the parent directories, so no other process of that user can interfere.
  */
 export async function giveToSteps(path: string, user: StepUser = STEP_USER): Promise<void> {
   await give(Buffer.from(path), user);
@@ -21,16 +20,16 @@ async function give(path: Buffer, user: StepUser): Promise<void> {
   if (found.isDirectory()) {
     for (const name of readdirSync(path, 'buffer')) await give(Buffer.concat([path, SLASH, name]), user);
   }
-  // A hard link to something else on the disk would carry it along; a checkout makes none.
+  // Skip hard links, which would also change the owner of a file elsewhere on the disk. A checkout creates none.
   if (found.uid !== user.uid && (found.isDirectory() || found.nlink === 1)) {
     lchownSync(path, user.uid, user.gid);
   }
 }
 
-/** Lets steps read what stays the authority's: the pinned inputs. */
+/** Lets steps read the pinned inputs, which the authority still owns. */
 export const showToSteps = (directory: string): Promise<void> => chmod(directory, 0o755);
 
-/** Lets others pass through a directory of the daemon's without seeing what is in it. */
+/** Lets other users traverse a directory of the daemon without listing it. */
 export async function letThrough(directory: string): Promise<void> {
   const { mode } = await stat(directory);
   if ((mode & 0o011) !== 0o011) await chmod(directory, (mode & 0o7777) | 0o011);

@@ -1,22 +1,22 @@
-/** Where things are inside every sandbox: always the same, so that no path of a machine gets into an artifact. */
+/** Fixed paths inside every sandbox, so that no host path ends up in an artifact. */
 export const PLACES = {
   top: '/idunn',
   tree: '/idunn/tree',
   inputs: '/idunn/inputs',
   home: '/idunn/home',
-  /** Admitted programs that no mount shows, each as its one file under its name. */
+  /** Allowed programs that no mount exposes. Each is mounted here as a single file under its name. */
   programs: '/idunn/programs',
   temporary: '/tmp',
-  /** Only with a network: the way out. */
+  /** The egress socket and forwarder. Present only if the step has a network. */
   egress: '/idunn/egress',
 } as const;
 
-/** Who a step is inside: the same number with and without root. */
+/** A step's user inside the sandbox. The ids are the same with and without root. */
 export const STEP_USER = { uid: 65_534, gid: 65_534 } as const;
 
 const { uid, gid } = STEP_USER;
 
-/** Small files of /etc that are made for the sandbox; the host's own name people and machines. */
+/** Small /etc files generated for the sandbox, because the host's own reveal users and machines. */
 export const MADE_FILES: Readonly<Record<string, string>> = {
   '/etc/passwd': `root:x:0:0:root:/nonexistent:/usr/sbin/nologin\nstep:x:${uid}:${gid}:step:${PLACES.home}:/bin/sh\n`,
   '/etc/group': `root:x:0:\nstep:x:${gid}:\n`,

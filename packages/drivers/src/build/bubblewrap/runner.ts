@@ -18,18 +18,18 @@ export interface BubblewrapRunnerOptions extends StepSurroundings {
   readonly delegated?: string | null;
   /** The user that Idunn runs as. */
   readonly uid: number;
-  /** What no sandbox may show, as it is now: the fleet's directories, states and secrets; absolute paths. */
+  /** Returns the current absolute paths that no sandbox may expose: the fleet's directories, states and secrets. */
   readonly hidden: () => readonly string[];
 }
 
 /**
- * Runs each step in a sandbox of its own by bubblewrap: as nobody, without capabilities, in fresh namespaces, with a
- * read-only view of the system's programs and the pinned inputs, the staged tree as the only place to leave anything,
- * a filter of system calls, limits of a control group, and no network but the admitted places of its profile.
+ * Runs each step in its own bubblewrap sandbox: as nobody, without capabilities, in new namespaces, with a system call
+ * filter and control group limits. The system's programs and the pinned inputs are read-only, and output can be left
+ * only in the staged tree. The network reaches only the destinations in the step's profile.
  */
 export function createBubblewrapRunner(options: BubblewrapRunnerOptions): RunnerOf<BubblewrapGrant> {
   const { fleet, stages, clock, timers, hidden } = options;
-  // Looked for at the first step: a fleet that binds no sandbox moves in no group.
+  // Probed at the first step, so that a fleet without sandboxes never touches control groups.
   let groups: ReturnType<typeof findGroupDeps> | null = null;
   const deps = () => (groups ??= findGroupDeps(fleet, options.delegated));
 
@@ -37,7 +37,7 @@ export function createBubblewrapRunner(options: BubblewrapRunnerOptions): Runner
     async endAll(stage) {
       const { root } = stagePaths(stages, stage);
       const init = await InitProcess.leftIn(root, clock);
-      // Without a record no sandbox runs that the mark could not find: nothing of a group is looked for.
+      // Without a record, the mark is enough to find any running sandbox, so skip the control group.
       const group = init === null ? null : new StepGroup(deps(), stage);
       group?.kill();
       init?.kill();

@@ -12,8 +12,8 @@ interface Calls {
 }
 
 /**
- * What no build needs and what has opened kernels before: new mounts and namespaces, keyrings, other processes'
- * memory, programs for the kernel, modules, clocks, quotas, swap, reboot, raw handles of files.
+ * System calls that no build needs and that have enabled kernel exploits: mounts and namespaces, keyrings, other
+ * processes' memory, BPF, modules, clocks, quotas, swap, reboot and raw file handles.
  */
 const REFUSED = {
   x64: [
@@ -139,13 +139,15 @@ export function seccompFilter(architecture: string): Buffer | null {
   ];
   const program: Instruction[] = [
     load(ARCHITECTURE),
-    // Another architecture has other numbers: the 32-bit calls of an x86-64 kernel would pass unseen.
+    // Kill calls from another architecture. Their numbers differ, so 32-bit calls on an x86-64 kernel would bypass the
+    // filter.
     [0x15, 1, 0, calls.audit],
     answer(KILL_PROCESS),
     load(NUMBER),
     ...(architecture === 'x64' ? [[0x35, 0, 1, X32_BIT] as const, answer(errno(ENOSYS))] : []),
     ...calls.refused.flatMap((call) => [ifEqual(call, 1), answer(errno(EPERM))]),
-    // Its flags lie in memory, where no filter can look: without it a C library takes `clone`.
+    // `clone3` passes its flags in memory, which a filter cannot inspect. On ENOSYS the C library falls back to
+    // `clone`.
     ifEqual(calls.clone3, 1),
     answer(errno(ENOSYS)),
     ...whenArgument(calls.clone, 0, NAMESPACES),

@@ -1,13 +1,13 @@
 import type { Readable } from 'node:stream';
 import { z } from 'zod';
 
-/** Bubblewrap's words about itself are short. */
+/** Bubblewrap's status messages are short. */
 const STATUS_LIMIT_CHARACTERS = 16_384;
 
 export interface SandboxStatus {
-  /** The pid of the sandbox's first process, told before that process is let go; `null` when it was never made. */
+  /** The pid of the sandbox's first process, reported before that process starts. `null` if it was never created. */
   readonly init: Promise<number | null>;
-  /** Whether the sandbox was whole and the program's exit was told; known once the launcher has ended. */
+  /** True if the sandbox was fully set up and the program's exit was reported. Resolves once the launcher has ended. */
   readonly began: Promise<boolean>;
 }
 

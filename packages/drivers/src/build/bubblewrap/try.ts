@@ -11,7 +11,9 @@ import { type Privilege } from './words.ts';
 
 /** What sandboxes of this machine can do. */
 export interface SandboxAbilities {
-  /** Limits of a binding that can be held here; the others are refused by name when a step runs. */
+  /**
+   * The limits of a binding that this machine can enforce. A step that asks for another is refused, naming the limit.
+   */
   readonly limits: readonly (keyof StepLimits)[];
   /** Whether system calls are filtered on this architecture. */
   readonly filtered: boolean;
@@ -26,15 +28,15 @@ export interface SandboxTrial {
   readonly timers: Timers;
 }
 
-/** Held by the kernel's count of a user namespace where no group can. */
+/** If no control group can enforce this limit, the kernel's process count per user namespace does. */
 const COUNTED: keyof StepLimits = 'processes';
 const ASKED: StepLimits = { memoryBytes: 1_073_741_824, processes: 64, cpuMillis: 1_000 };
 const NONE: StepLimits = { memoryBytes: null, processes: null, cpuMillis: null };
 const TRIAL_MS = 10_000;
-/** No step's stage is called so. */
+/** No step's stage has this name. */
 const NAME = 'trial';
 
-/** Really starts a sandbox with a program that does nothing, and finds which limits can be held. */
+/** Starts a real sandbox with a no-op program, and finds out which limits can be enforced. */
 export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAbilities>> {
   const { timers } = trial;
   const bubblewrap = pathOf(trial.bubblewrap);
@@ -67,5 +69,5 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   return refused(await whyUnable(bubblewrap, trial.uid, said));
 }
 
-/** It has no stage: what stands for one is only ever read by a program that does nothing. */
+/** The trial has no stage. These placeholders are at most read, by a program that does nothing. */
 const NOWHERE = { tree: '/usr', inputs: '/usr', home: '/usr', temporary: '/usr' };

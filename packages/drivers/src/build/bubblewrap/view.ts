@@ -2,17 +2,17 @@ import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PLACES } from './places.ts';
 
-/** One thing that a sandbox shows. */
+/** One entry in a sandbox's file system. */
 export type Shown =
   | { readonly kind: 'read-only'; readonly source: string; readonly destination: string }
   | { readonly kind: 'link'; readonly target: string; readonly destination: string }
-  /** Something of the authority's that a mount would show: covered. */
+  /** Hides a path of the authority that a mount would otherwise expose. */
   | { readonly kind: 'cover'; readonly what: 'directory' | 'file'; readonly destination: string };
 
 /** Links into /usr on most systems, directories of their own on others. */
 const TOP = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32'];
 
-/** What programs of the system read of /etc; nothing that names people, machines or secrets. */
+/** The parts of /etc that system programs read. None reveals users, machines or secrets. */
 const SETTINGS = [
   '/etc/alternatives',
   '/etc/ca-certificates',
@@ -47,13 +47,13 @@ export async function systemView(): Promise<readonly Shown[]> {
 
 const readOnly = (destination: string, source = destination): Shown => ({ kind: 'read-only', source, destination });
 
-/** Where a program of the host is found inside; with the one file that has to be shown for it, if no mount does. */
+/** A host program's path inside the sandbox, plus a mount for its file if no existing mount exposes it. */
 export interface PlacedProgram {
   readonly path: string;
   readonly shown: readonly Shown[];
 }
 
-/** `path` is the host's, as the binding admits it. */
+/** `path` is the host path that the binding allows. */
 export async function placeProgram(name: string, path: string, view: readonly Shown[]): Promise<PlacedProgram> {
   const real = await realpath(path);
   const behind = (file: string) =>
@@ -70,7 +70,7 @@ export async function placeProgram(name: string, path: string, view: readonly Sh
   return { path: destination, shown: [readOnly(destination, real)] };
 }
 
-/** Covers everything hidden that a mount would show: the authority's own directories, states and secrets (I11). */
+/** Masks every hidden path that a mount would expose: the authority's own directories, states and secrets (I11). */
 export async function covers(shown: readonly Shown[], hidden: readonly string[]): Promise<readonly Shown[]> {
   const found: Shown[] = [];
   for (const path of new Set(hidden)) {

@@ -20,11 +20,11 @@ export interface SandboxContext {
   /** Relative to the tree; empty for the tree itself. */
   readonly directory: string;
   readonly environment: Readonly<Record<string, string>>;
-  /** Whether a filter of system calls is given on its descriptor. */
+  /** Whether a seccomp filter is passed on its descriptor. */
   readonly filtered: boolean;
 }
 
-/** Bubblewrap's own words; they travel through a pipe, so that no value of the environment is in a command line. */
+/** Bubblewrap's arguments. They are passed through a pipe, so that no environment value appears in a command line. */
 export function sandboxWords(context: SandboxContext): string[] {
   const { privilege, shown, stage, directory, environment, filtered } = context;
   const devices = context.devices?.paths ?? [];
@@ -57,7 +57,7 @@ export function sandboxWords(context: SandboxContext): string[] {
   ].flat();
 }
 
-/** The directories above the places: bubblewrap would make them for its own user alone. */
+/** Creates the parent directories of the mount points, which bubblewrap would make accessible only to its own user. */
 function directories(places: readonly string[]): readonly string[] {
   const above = new Set<string>();
   for (const place of places) for (let at = dirname(place); at !== '/'; at = dirname(at)) above.add(at);
@@ -89,7 +89,9 @@ function separation(privilege: Privilege): readonly string[] {
 
 const NAMESPACES = ['--unshare-ipc', '--unshare-pid', '--unshare-net', '--unshare-uts', '--unshare-cgroup-try'];
 
-/** To enter the tree, which is its user's alone, and for `becomeNobody`, whose end takes them all away. */
+/**
+ * Needed to enter the tree, which only its user can access, and for `becomeNobody`, which then drops all capabilities.
+ */
 const KEPT_FOR_A_MOMENT = ['CAP_DAC_READ_SEARCH', 'CAP_SETUID', 'CAP_SETGID'];
 
 function shownWords(shown: Shown): readonly string[] {
@@ -105,7 +107,7 @@ function shownWords(shown: Shown): readonly string[] {
   }
 }
 
-/** Before the program: the last privileges go, and with them every capability. */
+/** The command prefix that drops the remaining privileges and all capabilities. */
 export function becomeNobody(privilege: Privilege, groups: readonly number[] = []): readonly string[] {
   if (privilege === 'user-namespace') return [];
   const { uid, gid } = STEP_USER;
@@ -114,8 +116,8 @@ export function becomeNobody(privilege: Privilege, groups: readonly number[] = [
 }
 
 /**
- * Before the program in a user namespace, whose processes alone the kernel then counts (since 5.14). `null`: held by
- * a control group, or not asked for.
+ * The command prefix that limits processes in a user namespace, which the kernel counts separately since 5.14. `limit`
+ * is `null` if a control group enforces it, or if there is none.
  */
 export const countProcesses = (limit: number | null): readonly string[] =>
   limit === null ? [] : ['/usr/bin/prlimit', `--nproc=${limit}:${limit}`, '--'];

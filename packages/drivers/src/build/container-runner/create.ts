@@ -3,7 +3,9 @@ import type { ContainerEngine, ContainerSpec } from '../../runtime/containers/in
 
 const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
 
-/** An engine that cannot hold a limit drops it, with no more than a warning. */
+/**
+ * Creates a container and verifies its limits. An engine drops a limit that it cannot enforce, with at most a warning.
+ */
 export async function createLimited(
   engine: ContainerEngine,
   name: string,

@@ -1,10 +1,10 @@
 import type { StepSurroundings } from '../runner/step.ts';
 
 export interface ContainerRunnerOptions extends StepSurroundings {
-  /** Of the engine, as fleet.toml has it now. */
+  /** The container engine's socket, as currently set in fleet.toml. */
   readonly socket: () => Promise<string>;
   /** The user that Idunn runs as. */
   readonly uid: number;
-  /** What no mount may show, as it is now: the fleet's directories, states and secrets; absolute paths. */
+  /** Returns the current absolute paths that no mount may expose: the fleet's directories, states and secrets. */
   readonly hidden: () => readonly string[];
 }

@@ -13,7 +13,10 @@ const recordIn = (stage: string): StageRecord => ({
 /** Where the record is missing, no container is left. */
 export const hasRecord = (stage: string): boolean => existsSync(recordIn(stage).directory);
 
-/** They also serve as covers. A file system in memory would not do: Podman copies into it what it covers. */
+/**
+ * The empty directory and file also mask hidden paths. A tmpfs would not work, because Podman copies the masked content
+ * into it.
+ */
 export async function makeRecord(stage: string): Promise<StageRecord> {
   const record = recordIn(stage);
   await makeDirectory(record.directory);

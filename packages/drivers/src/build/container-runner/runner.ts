@@ -10,8 +10,8 @@ export interface ContainerRunner extends RunnerOf<ContainerGrant | DockerfileGra
 }
 
 /**
- * Runs each step in a container of its own, from an image by digest, with the places, user and network of a sandbox.
- * The engine's client is loaded with the first container.
+ * Runs each step in its own container, from an image pinned by digest, with the same paths, user and network as a
+ * sandbox. The engine's client is loaded with the first container.
  */
 export function createContainerRunner(options: ContainerRunnerOptions): ContainerRunner {
   const open = async () => new (await import('./steps.ts')).StepContainers(options);

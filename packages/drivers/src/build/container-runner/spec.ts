@@ -16,7 +16,7 @@ interface Surroundings extends Pick<ContainerSpec, 'Image' | 'User' | 'Labels'> 
   readonly hidden: readonly string[];
 }
 
-/** I11: of the recipe, only the words of the step and its directory get in here. */
+/** I11: from the recipe, only the step's arguments and directory enter this spec. */
 export async function specOf(context: StepContext<ContainerGrant>, surroundings: Surroundings): Promise<ContainerSpec> {
   const { egress, hidden, ...named } = surroundings;
   const { grant, paths, tree, request } = context;
@@ -54,7 +54,7 @@ export async function specOf(context: StepContext<ContainerGrant>, surroundings:
   };
 }
 
-/** The sandbox's forwarder, without its Node: an image may lack the libraries for that one. */
+/** The sandbox's forwarder, with its Node mount replaced, because an image may lack the libraries that it needs. */
 export function forwarderIn(socket: string): { readonly shown: readonly Shown[]; readonly words: readonly string[] } {
   const { words, mounts } = ownNode();
   const node = mounts.map(({ source, destination }): Shown => ({ kind: 'read-only', source, destination }));

@@ -10,7 +10,7 @@ interface MadeContainer {
   readonly engine: ContainerEngine;
   readonly name: string;
   readonly egress: Egress | null;
-  /** Kills it, and removes it with all that was made for it. */
+  /** Kills the container, and removes it with all its resources. */
   readonly remove: () => Promise<Outcome<unknown>>;
 }
 
@@ -18,7 +18,7 @@ const KILLED = 137;
 /** How long after a container's end the engine may take to hand over the rest of its output. */
 const OUTPUT_MS = 30_000;
 
-/** Starts a container that is made, and follows it as a step. */
+/** Starts an already created container, and tracks it as a step. */
 export async function startStep(
   { limits }: ContainerGrant,
   { engine, name, egress, remove }: MadeContainer,

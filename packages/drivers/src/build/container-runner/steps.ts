@@ -14,7 +14,7 @@ import { startStep } from './start.ts';
 
 type RunContext = StepContext<ContainerGrant>;
 
-/** By the directory of the stages, which no two fleets share, and by the run. */
+/** Labels for the stages directory, which no two fleets share, and for the run. */
 const LABELS = { stages: 'idunn.stages', run: 'idunn.step' } as const;
 
 /** The containers of this daemon's steps. */
@@ -26,7 +26,7 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     this.#options = options;
   }
 
-  /** What an engine that is away cannot remove now goes before the next step. */
+  /** If the container engine is unreachable now, the leftovers are removed before the next step. */
   async removeLeftovers(): Promise<void> {
     const engine = new ContainerEngine(await this.#options.socket());
     const listed = await engine.list({ [LABELS.stages]: this.#options.stages });

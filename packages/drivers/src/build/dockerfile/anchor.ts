@@ -9,7 +9,7 @@ import { forwarderIn } from '../container-runner/spec.ts';
 import { tarOf } from './context.ts';
 
 const EMPTY_IMAGE = 'localhost/idunn-empty:1';
-/** What Node needs, where the limit of the build is lower. */
+/** The anchor's minimum memory limit. Node needs this much, even if the build's limit is lower. */
 const LEAST_BYTES = 134_217_728;
 
 export interface AnchorContext {
@@ -22,9 +22,9 @@ export interface AnchorContext {
 }
 
 /**
- * Starts an idle container whose namespaces the commands of a build join, and answers its pid. Its network is the one
- * that the binding grants. Podman lets a command run on when its build is withdrawn, but the kernel ends it with this
- * container. That ends by itself at the step's time limit, also when the daemon is dead.
+ * Starts an idle container whose namespaces the build's commands join, and returns its pid. It has the network that the
+ * binding grants. Podman lets a command keep running after its build is cancelled, but the kernel kills it with this
+ * container. The container exits by itself at the step's time limit, even if the daemon has died.
  */
 export async function startAnchor(engine: ContainerEngine, context: AnchorContext): Promise<Outcome<number>> {
   const { name, labels, uid, limits, egress, timeoutMs } = context;
@@ -36,7 +36,7 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
   const node = ownNode();
   const forwarder = egress === null ? null : forwarderIn(egress.socket);
   const shown = forwarder?.shown.flatMap((one) => (one.kind === 'read-only' ? { ...one, writable: false } : []));
-  // An engine that would drop a limit of the build without a word drops it here first.
+  // Apply the build's limits to the anchor too, to detect an engine that would silently drop one.
   const held = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
   const made = await createLimited(engine, name, {
     Image: image.value.Id,
@@ -57,11 +57,11 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
 interface BuilderContext extends Pick<DockerfileGrant, 'network' | 'limits'> {
   readonly isPodman: boolean;
   readonly anchor: { readonly name: string; readonly pid: number };
-  /** What only BuildKit can do of the Dockerfile; `null`: nothing. */
+  /** The Dockerfile feature that needs BuildKit, or `null` if there is none. */
   readonly modern: string | null;
 }
 
-/** The parameters that hold a build to its network and limits. Podman ignores Docker's `networkmode`. */
+/** The build parameters that enforce the network and limits. Podman ignores Docker's `networkmode`. */
 export function builderOptions(context: BuilderContext): Outcome<Readonly<Record<string, string>>> {
   const { network, limits, isPodman, anchor, modern } = context;
   const { memoryBytes, cpuMillis } = limits;

@@ -12,10 +12,13 @@ export interface BaseImage {
   readonly shell: readonly string[] | undefined;
 }
 
-/** The names of the engine that hold the releases of every target. */
+/** The repository prefix under which the container engine stores every target's releases. */
 const RELEASES = 'localhost/idunn';
 
-/** I11: every image that the build uses, or a refusal with the line that would grant those that are not granted. */
+/**
+ * I11: returns every image that the build uses. If one is not granted, the refusal gives the binding line that would
+ * grant it.
+ */
 export function grantedImages(
   dockerfile: Dockerfile,
   file: string,
@@ -35,8 +38,8 @@ export function grantedImages(
 }
 
 /**
- * Pulls a tag in every build: the engine's own image of that name may be anybody's. If the registry does not give it,
- * the engine's image counts only if it was pulled from that repository before, as by an operator with a password.
+ * Pulls a tag on every build, because anyone may have created the engine's local image of that name. If the pull fails,
+ * the local image is used only if it was pulled from that repository before, e.g. by an operator with a password.
  */
 export async function pullBase(
   engine: ContainerEngine,

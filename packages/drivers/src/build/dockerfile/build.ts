@@ -16,9 +16,9 @@ export interface BuildSurroundings {
   readonly stages: string;
   readonly uid: number;
   readonly timers: Timers;
-  /** By which the next daemon finds the containers of the build. */
+  /** The labels by which the next daemon finds the build's containers. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Told once, when the build has no container any more. */
+  /** Called once, when the build has no containers left. */
   readonly ended: () => void;
 }
 
@@ -63,8 +63,8 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   const [over, stdout] = [new AbortController(), new PassThrough()];
   const write = (text: string): void => void stdout.write(text);
   const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, options.value, write);
-  // If the connection closes while a command writes, Podman can block and keep the build's containers for ever. So
-  // the command ends first, with the anchor, and Podman fails the build by itself.
+  // If the connection closes while a command writes, Podman can hang and keep the build's containers forever. So kill
+  // the command first by removing the anchor, and let Podman fail the build itself.
   const windDown = async (): Promise<void> => {
     const cancel = timers.after(WIND_DOWN_MS, () => over.abort());
     await engine.remove(name);
@@ -109,7 +109,7 @@ async function build(
   const opened = await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
   if (!opened.ok) return opened;
   const saved = await saveImage(engine, opened.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
-  // What stays now goes after the next build.
+  // Layers that cannot be pruned now are pruned after the next build.
   if (saved.ok) await pruneLayers(engine, owner, [built.value, opened.value]);
   return saved;
 }

@@ -38,7 +38,7 @@ const MOUNT_OPTIONS = new Set([
   'rw',
   'readwrite',
 ]);
-/** No space, quote, comma or variable: an engine cannot read a further option into it. */
+/** Allows no space, quote, comma or variable, so an engine cannot parse a further option out of the value. */
 const PLAIN = /^[\w@%+:./*?~=-]*$/;
 
 /** I11: the flags of an instruction as the engine gets them. One that Idunn does not know is refused. */
@@ -92,6 +92,6 @@ export function checkFetching({ keyword, text, line }: Instruction, hasHostNetwo
   }
 }
 
-/** A trigger runs without having been rewritten, so it may hold nothing that names an image or a URL. */
+/** An ONBUILD trigger runs without being rewritten, so it must not contain anything that names an image or a URL. */
 export const isPlainTrigger = (text: string): boolean =>
   /^(?:RUN|COPY|ENV|ARG|WORKDIR|USER|LABEL|EXPOSE|VOLUME|CMD|ENTRYPOINT) +[\w./[$*]/i.test(text) && !/<<|\n/.test(text);

@@ -12,7 +12,7 @@ const TOKEN = /\*\*\/?|\\.|\[[^\]]+\]|./gsu;
 /** The rules of a `.dockerignore`: a pattern matches a path or a directory above it, and the last match decides. */
 export function ignoring(text: string): Ignoring {
   const rules = text.split('\n').flatMap((line) => {
-    // Trimming also takes a byte order mark and a carriage return.
+    // Trimming also removes a byte order mark and a carriage return.
     const [, not, pattern] = /^(?!#)(!?)\s*(.+)$/.exec(line.trim()) ?? [];
     if (pattern === undefined) return [];
     const source = posix.resolve('/', pattern).slice(1).replaceAll(TOKEN, sourceOf);

@@ -18,8 +18,8 @@ const SMALL_BYTES = 16_384;
 const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
 
 /**
- * An image expects to run as root or as its `USER`, and Idunn runs it as the binding's user. This is the entry that
- * gives `IMAGE_GROUP`, which the program joins, the rights of the file's owner; `null` for one that stays as it is.
+ * An image expects to run as root or as its `USER`, but Idunn runs it as the binding's user. Returns an entry that
+ * gives the owner's permissions to `IMAGE_GROUP`, which the program joins. Returns `null` if the file needs no change.
  */
 export function openedEntry(header: Entry, workingDirectory: string): Entry | null {
   const { type, uid = 0, mode = 0, size = 0 } = header;
@@ -45,11 +45,14 @@ export function homeOf(user: string, accounts: string): string | null {
   return /^\/(?!nonexistent$|dev\/)[\w./-]+$/.test(home) ? home : null;
 }
 
-/** Adds the opened entries of an image's file system, which comes as a tar stream. Answers its `/etc/passwd`. */
+/**
+ * Reads an image's file system from a tar stream, and adds the entries that `openedEntry` changes. Returns the image's
+ * `/etc/passwd`.
+ */
 export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<string> {
   let accounts = '';
   const entries = extract();
-  // The loop hears of a failure too.
+  // Ignore the error here, because the loop below also receives it.
   pipeline(files, entries).catch(() => {});
   for await (const entry of entries) {
     const opened = openedEntry(entry.header, workingDirectory);

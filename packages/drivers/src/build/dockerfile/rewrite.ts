@@ -17,9 +17,9 @@ export interface RewriteContext {
   /** By `ImageName.reference`. */
   readonly images: ReadonlyMap<string, BaseImage>;
   readonly args: Variables;
-  /** On every stage. The layer cache is then the target's own, and its layers can be found again. */
+  /** Added to every stage. They give the target its own layer cache, and make its layers findable. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Keeps the cache mounts of one target from those of another. */
+  /** Separates one target's cache mounts from another's. */
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
   readonly isPodman: boolean;
@@ -46,9 +46,9 @@ const PLATFORM = /^(?:BUILD|TARGET)(?:PLATFORM|OS|ARCH)$/;
 const USUAL_SYNTAX = /^(?:docker\.io\/)?docker\/dockerfile(?:-upstream)?(?:[:@]|$)/;
 
 /**
- * The Dockerfile that the engine gets: one instruction a line, and every image by its digest. The engine never reads
- * the repository's own text, so it cannot find an image there that Idunn has not checked (I11). Here-documents become
- * what older engines know. Throws a `DockerfileFault`.
+ * Produces the Dockerfile for the engine: one instruction per line, and every image pinned by digest. The engine never
+ * reads the repository's own text, so it cannot find an image that Idunn has not checked (I11). Here-documents are
+ * converted to forms that older engines support. Throws a `DockerfileFault`.
  */
 export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewritten {
   const { syntax, globals, preamble, stages, wanted } = dockerfile;
@@ -58,7 +58,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
       `# syntax=${syntax} would run that image as the builder; only docker/dockerfile works`,
     );
   }
-  // I11: BUILDKIT_SYNTAX chooses the builder, and others of these its caches and its network.
+  // I11: BUILDKIT_SYNTAX selects the builder, and related arguments select its caches and network.
   const reserved = [...context.args.keys()].find((name) => name.startsWith('BUILDKIT_'));
   if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
   const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
@@ -77,19 +77,19 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     scopes.set(stage, scope);
     const { declared, declarations } = scope;
     lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
-    // Docker's BuildKit reuses the result of a command whatever the labels are, but not under another argument.
+    // BuildKit's cache ignores labels but not arguments, so scope the cache with an argument.
     if (!context.isPodman) lines.push(`ARG IDUNN_CACHE=${context.cacheScope}`);
-    // Only BuildKit hands them down by itself.
+    // Repeat the inherited `ARG` lines, because only BuildKit passes them to a child stage itself.
     lines.push(...declarations);
     for (const one of stage.instructions) {
-      // Nothing is built on the last stage but Idunn's own layer, which must not set its triggers off.
+      // Drop the last stage's ONBUILD triggers. Only Idunn's own layer is built on that stage, and must not run them.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
         const given = context.args.get(name) ?? (value === null ? globals.get(name) : undefined);
         if (one.keyword === 'ENV') scope.environment.set(name, value ?? '');
         else declared.set(name, given ?? value ?? '');
-        // Docker's older builder does not tell the platform by itself.
+        // Docker's classic builder does not set the platform arguments itself.
         const isPassed = one.keyword === 'ARG' && (context.args.has(name) || PLATFORM.test(name));
         if (isPassed && given !== undefined) args.set(name, given);
       }
@@ -146,7 +146,7 @@ function command({ text, heredocs }: Instruction, shell: readonly string[]): str
   return JSON.stringify(['/bin/sh', '-c', run, 'sh', first.body]);
 }
 
-/** The text of any instruction but `RUN`. A `COPY` of here-documents becomes one for each. */
+/** The text of any instruction except `RUN`. A `COPY` of several here-documents becomes one `COPY` per document. */
 function copies(
   { keyword, text, heredocs, line }: Instruction,
   variables: Variables,

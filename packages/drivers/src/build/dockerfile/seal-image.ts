@@ -15,7 +15,7 @@ const LAYER = 'permissions.tar';
 const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
 
 interface OpeningContext {
-  /** Of the container that shows the image's files. It is never started. */
+  /** The name of the container used to export the image's files. It is never started. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   /** A directory that no step can write to. */
@@ -62,7 +62,7 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningC
   return engineBuild(engine.socket, context, {}, signal, () => {});
 }
 
-/** Writes the image as an archive. The repository may have a link at that path, so it is made anew. */
+/** Writes the image as an archive. Deletes the file first, because the repository may have a symlink at that path. */
 export async function saveImage(
   engine: ContainerEngine,
   id: string,

@@ -1,4 +1,4 @@
-// BuildKit tells its progress as the protocol buffer StatusResponse of moby/buildkit, api/services/control.
+// BuildKit reports progress as the protocol buffer StatusResponse of moby/buildkit, api/services/control.
 
 const STATUS = { vertex: 1, log: 3 } as const;
 const VERTEX = { name: 3, cached: 4, started: 5 } as const;
@@ -21,7 +21,7 @@ export function traceReader(): (message: Buffer) => string {
       .join('');
 }
 
-/** These messages have only numbers, whose values are not needed, and fields with a length. */
+/** These messages contain only varints, whose values are not needed, and length-delimited fields. */
 function* fieldsOf(bytes: Buffer): Generator<[number, Buffer]> {
   let at = 0;
   const varint = (): number => {

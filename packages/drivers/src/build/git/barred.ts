@@ -4,9 +4,9 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { lacks, MAY } from '../../system/user/modes.ts';
 import type { ReaderAccount } from './reader.ts';
 
-/** What git reads in a repository to give its objects out. */
+/** The parts of a repository that git reads to serve its objects. */
 export const READ_PARTS = ['HEAD', 'config', 'packed-refs', 'refs', 'objects'];
-/** More entries are not looked at when the one is sought that could not be read. */
+/** Maximum number of entries examined when searching for the unreadable one. */
 const LOOK_LIMIT = 100_000;
 
 const OR_ANOTHER = 'or name in source.reader of fleet.toml who may read it.';
@@ -18,7 +18,7 @@ export const foreign = (origin: string, stderr = ''): Outcome<never> =>
     }),
   );
 
-/** `openable`: a sandbox would open the way, if one could be made. */
+/** `openable`: a bubblewrap sandbox would give the reader access, if one could be created. */
 export function closedTo(
   { name }: ReaderAccount,
   directory: string,
@@ -32,7 +32,10 @@ export function closedTo(
   return refused(refusal('source-closed', reason, { remedy, detail: { stderr } }));
 }
 
-/** What the account may not read in a repository, by its modes, as a refusal; `null` when there is nothing. */
+/**
+ * A refusal that names a path in the repository that the account cannot read, judged by file modes. `null` if there is
+ * none.
+ */
 export async function unreadableIn(
   repository: string,
   origin: string,

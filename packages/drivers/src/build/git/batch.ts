@@ -24,7 +24,7 @@ export class BatchReader {
     return line;
   }
 
-  /** `null` when the answers are over. */
+  /** Returns `null` at the end of the output. */
   async lineOrEnd(): Promise<string | null> {
     for (;;) {
       const end = this.#rest.indexOf(0x0a);
@@ -51,7 +51,7 @@ export class BatchReader {
     }
   }
 
-  /** Small answers only: the whole run in memory. */
+  /** Buffers all `count` bytes in memory, so use it only for small objects. */
   async whole(count: number): Promise<Buffer> {
     const parts: Buffer[] = [];
     for await (const part of this.bytes(count)) parts.push(part);

@@ -6,33 +6,39 @@ import { Git, type GitProgram } from './process.ts';
 import type { ReaderAccount } from './reader.ts';
 import { firstClosed, isRootsOwn } from './way.ts';
 
-/** Configuration for a repository whose owner was checked: git itself would ask for the reading user alone. */
+/**
+ * Git configuration for a repository whose owner we have checked. By default git trusts only repositories of the
+ * reading user.
+ */
 const TRUSTED = '[safe]\n\tdirectory = *\n';
 
-/** Where object caches are, and the file that tells git to read repositories of other owners. */
+/** The directory of the object caches, and the configuration file that lets git read repositories of other owners. */
 export interface Cache {
   readonly directory: string;
   readonly trusting: string;
 }
 
 /**
- * The place of a reader's object caches, made now. It belongs to the daemon, and so does the way there, which the
- * reader may only pass through; the caches in it are the reader's own.
+ * Creates the directory of a reader's object caches. The daemon owns it and its parents, which the reader may only
+ * traverse. The reader owns the caches inside.
  */
 export async function cacheFor(root: string, account: ReaderAccount | null): Promise<Cache> {
   const directory = account === null ? root : join(root, `reader-${account.uid}`);
-  // What lies around the daemon's own directories is nobody's secret.
+  // The directories above the daemon's own are not secret.
   await mkdir(dirname(dirname(root)), { recursive: true, mode: 0o755 });
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (account !== null) for (const path of [dirname(root), root, directory]) await letThrough(path);
   const trusting = join(directory, 'trusted-origins');
   await writeFile(trusting, TRUSTED);
-  // Whatever the umask was: who reads has to read it.
+  // The reader must be able to read this file, whatever the umask.
   await chmod(trusting, 0o644);
   return { directory, trusting };
 }
 
-/** A git whose reader gets to the object caches, whose way is opened where only root has closed it. */
+/**
+ * Returns a git whose reader can reach the object caches. If only root-owned directories block the path, a sandbox
+ * opens it.
+ */
 export async function gitThatReaches(
   directory: string,
   program: Omit<GitProgram, 'opening'>,
@@ -46,7 +52,7 @@ export async function gitThatReaches(
   const git = opens ? new Git({ ...program, opening: { closed, shown: directory, writable: true } }) : plain;
   const words = ['config', '--file', program.trusting, '--get', 'safe.directory'];
   const { exit, stderr } = await git.run({ directory: null, words, signal }, 1_024);
-  // A git that cannot be started, or is withdrawn, says so where it is wanted.
+  // If git could not start or was aborted, the real call reports that later.
   if (exit === 0 || exit === null) return ok(git);
   const at = closed ?? directory;
   const reason = `${account.name} cannot enter ${at} on the way to the object caches in ${directory}.`;
@@ -55,7 +61,7 @@ export async function gitThatReaches(
   return refused(refusal('reader-unusable', reason, { remedy, detail: { stderr } }));
 }
 
-/** An empty directory for one object cache, which belongs to whoever reads. */
+/** Creates an empty directory for one object cache, owned by the reader. */
 export async function makeCache(path: string, account: ReaderAccount | null): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 });
   if (account === null) return;

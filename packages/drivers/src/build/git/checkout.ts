@@ -9,14 +9,14 @@ import { isLfsPointer, LFS_POINTER_LIMIT_BYTES } from './lfs.ts';
 import type { TreeEntry } from './listing.ts';
 
 const LINK_LIMIT_BYTES = 4_096;
-/** Paths that one refusal names; of more it tells the number. */
+/** Maximum number of paths that one refusal lists. The rest are only counted. */
 const NAMED_LIMIT = 20;
 const MODES = { '100644': 0o644, '100755': 0o755 } as const;
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
 
 /**
- * A stage's tree in the making, from one repository or, with submodules, several. Links are made last, so that no file
- * is ever written through one.
+ * Builds a stage's tree from one repository, or several with submodules. Symlinks are created last, so that no file is
+ * written through one.
  */
 export class Checkout {
   readonly #tree: string;
@@ -60,13 +60,13 @@ export class Checkout {
           writeSmall(file, whole, MODES[mode]);
         }
       }
-      // The end of the line that a blob is followed by.
+      // Skip the newline after the blob.
       await reader.skip(1);
     }
     return ok('copied');
   }
 
-  /** Answers the links that leave the tree. The caller removes them once it has checked the tree's id. */
+  /** Returns the symlinks that point outside the tree. The caller removes them after checking the tree's id. */
   async finish(empty: readonly string[], outsideLinks?: 'omit'): Promise<Outcome<readonly string[]>> {
     if (this.#pointers.length > 0) return pointersRefused(this.#pointers);
     for (const path of empty) await this.#directory(join(this.#tree, path));

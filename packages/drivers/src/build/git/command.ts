@@ -16,10 +16,10 @@ const CONFIGURATION = [
   'credential.helper=',
   `core.sshCommand=${FAILS}`,
   'fetch.recurseSubmodules=false',
-  // What is derived from commits, and could say something else than they do, is not asked.
+  // Ignore the commit graph, which is derived data and could disagree with the commits.
   'core.commitGraph=false',
   'fetch.writeCommitGraph=false',
-  // A larger file goes through in pieces, and is never held whole.
+  // Larger files are streamed instead of being held in memory.
   'core.bigFileThreshold=8m',
   'gc.auto=0',
   'maintenance.auto=false',
@@ -31,7 +31,7 @@ const CONFIGURATION = [
   ...(ON_WINDOWS ? ['core.longpaths=true'] : []),
 ] as const;
 
-/** Git's names for the ways to an origin; `ext` is the ssh that Idunn itself names. */
+/** Git's protocol names. `ext` runs the ssh command that Idunn specifies. */
 export type Transport = 'https' | 'ext' | 'file';
 
 /** The one transport that git may use for an origin. */
@@ -39,8 +39,8 @@ export const transportOf = (origin: string): Transport =>
   origin.startsWith('https://') ? 'https' : parseOrigin(origin)?.transport === 'ssh' ? 'ext' : 'file';
 
 /**
- * The words before a git subcommand. `gitDirectory` is a bare repository, or `null` outside one; `certificates` a PEM
- * file to trust.
+ * The arguments before a git subcommand. `gitDirectory` is a bare repository, or `null` outside one. `certificates` is
+ * a PEM file to trust.
  */
 export function gitArguments(
   gitDirectory: string | null,
@@ -70,7 +70,7 @@ export const GIT_ENVIRONMENT: Readonly<Record<string, string>> = {
   GIT_ASKPASS: FAILS,
   GIT_OPTIONAL_LOCKS: '0',
   GIT_NO_LAZY_FETCH: '1',
-  // Neither a graft nor a replacement may stand for what a commit says of its parents.
+  // Neither a graft nor a replacement may override a commit's parents.
   GIT_GRAFT_FILE: `${NOWHERE}/grafts`,
   GIT_PROTOCOL_FROM_USER: '0',
 };

@@ -1,12 +1,12 @@
 import { keepNewest } from '../../system/keep-newest.ts';
 import { type CommitObjects, isAncestor, type Repository } from './objects.ts';
 
-/** Minimum revisions of which a descendant is remembered; the oldest are forgotten. */
+/** Maximum number of minimum revisions with a cached descendant. The oldest are evicted. */
 const REMEMBERED = 1_024;
 
 /**
- * Whether a commit descends from a minimum revision. A commit's id fixes its parents, and theirs: what was proven of
- * one holds for ever, in every repository, and for each of its children.
+ * Checks whether a commit descends from a minimum revision. A commit's id fixes its ancestry, so a proof holds forever,
+ * in every repository, and for the commit's children.
  */
 export class Descent {
   /** By minimum revision, the newest commit that was proven to descend from it. */

@@ -1,4 +1,4 @@
-/** Lines for a program's input that are still being found while the program answers the first of them. */
+/** A queue of input lines for a program. Lines can be added while the program already answers the earlier ones. */
 export class Feed implements AsyncIterable<string> {
   #lines: string[] = [];
   #ended = false;

@@ -7,9 +7,9 @@ import type { Git } from './process.ts';
 import type { Visit } from './remote.ts';
 import { overSsh, type SshOptions } from './ssh.ts';
 
-/** What it takes to be let into origins. */
+/** The credentials and settings for access to private origins. */
 export interface PrivateOrigins {
-  /** Asked at each fetch: a credential or host key that the binding no longer names is not used (I11). */
+  /** Called for each fetch, so that a credential or host key removed from the binding is no longer used (I11). */
   access(target: string, origin: string): OriginAccess | null;
   readSecret(secret: SecretGrant): Promise<Outcome<Buffer>>;
   readonly ssh: SshOptions;
@@ -21,7 +21,7 @@ const NONE: PrivateOrigins = {
   ssh: { find: () => null, keys: '/nonexistent' },
 };
 
-/** Brings a ref into the object cache in `directory`, by the way that its origin names. */
+/** Fetches a ref into the object cache in `directory`, over the origin's transport. */
 export function fetchOrigin(
   git: Git,
   { target, origin, ref, directory }: Origin & { readonly target: string; readonly directory: string },

@@ -6,14 +6,14 @@ import type { GitConnection } from './process.ts';
 import { complaintOf, type Visit } from './remote.ts';
 
 const REDIRECTS_LIMIT = 5;
-/** What git asks for first, behind the address of a repository. */
+/** The path that git requests first, relative to a repository's URL. */
 const REFS = '/info/refs';
 const REDIRECTED = /returned error: 30[12378]/;
 const DENIED = /could not read Username|Authentication failed|returned error: 40[13]/;
 
 /**
- * Fetches over https. Git itself follows no redirect, so that the token goes nowhere else: one that leads to a
- * repository on the same server is followed here, and any other is named.
+ * Fetches over https. Git follows no redirect, so that the token goes nowhere else. This function follows redirects to
+ * a repository on the same server, and reports any other.
  */
 export async function overHttps(visit: Visit): Promise<Outcome<'fetched'>> {
   const { git, origin, signal } = visit;
@@ -30,7 +30,7 @@ export async function overHttps(visit: Visit): Promise<Outcome<'fetched'>> {
     if (location === null) return fetched;
     const isRepository = location.pathname.endsWith(REFS);
     const path = isRepository ? location.pathname.slice(0, -REFS.length) : location.pathname;
-    // A query or a user name could be somebody's secret.
+    // Drop the query and the user name, which may be secret.
     url = `${location.protocol}//${location.host}${path}`;
     if (!isSameServer(origin, url)) return redirected(origin, `${url}, which is another server`);
     if (!isRepository) return redirected(origin, `${url}, which is no repository`);
@@ -55,7 +55,7 @@ async function connectionOf({ origin, access, readSecret }: Visit): Promise<Outc
   return ok({ environment, settings, hidden: [basic, token] });
 }
 
-/** Git tells where it was sent only in its trace, of which nothing else is kept. */
+/** Git reveals a redirect's location only in its trace. The rest of the trace is discarded. */
 async function locationOf({ git, signal }: Visit, connection: GitConnection, url: string): Promise<URL | null> {
   const environment = { ...connection.environment, GIT_TRACE_CURL: '2', GIT_TRACE_CURL_NO_DATA: '1' };
   const words = ['ls-remote', '--quiet', '--end-of-options', url, 'HEAD'];

@@ -7,9 +7,9 @@ import { parseTree } from './tree.ts';
 
 export const ENTRIES_LIMIT = 200_000;
 export const TREE_LIMIT_BYTES = 8 * 1_024 ** 3;
-/** All paths of a tree together, which are held in memory. */
+/** Maximum total size of a tree's paths, which are held in memory. */
 const PATHS_LIMIT_BYTES = 64 * 1_048_576;
-/** One directory; 200,000 entries with names of an average length fit. */
+/** Maximum size of one tree object. It fits 200,000 entries with names of average length. */
 const TREE_OBJECT_LIMIT_BYTES = 32 * 1_048_576;
 
 /** One file or link of a tree. */
@@ -25,25 +25,25 @@ export interface RecordedLink {
   readonly commit: string;
 }
 
-/** All that a tree holds, a directory before what is in it. */
+/** The contents of a tree. A directory comes before its entries. */
 export interface Listing {
   readonly entries: readonly TreeEntry[];
   readonly gitlinks: readonly RecordedLink[];
-  /** Directories with nothing in them, which nobody writes and a tree can record. */
+  /** Empty directories. A tree can record them, although tools do not normally write them. */
   readonly empty: readonly string[];
 }
 
 export interface ListedTree {
   readonly id: string;
   readonly format: ObjectFormat;
-  /** Where it lies in the whole tree: empty for the root, `vendor/lib/` for a submodule. */
+  /** The subtree's path in the whole tree: empty for the root, `vendor/lib/` for a submodule. */
   readonly base: string;
 }
 
 /**
- * Everything below a tree, from the bytes of its objects, each held against its id. One git answers with directories,
- * that of the caller where there is one, while another tells the sizes of the files in them. Refused as a whole when
- * anything could not be copied exactly.
+ * Lists a tree recursively from its objects' bytes, verifying each against its id. One git process returns the tree
+ * objects (the caller's, if given), while a second reports the file sizes. Refuses the whole tree if any part could not
+ * be copied exactly.
  */
 export async function listTree(
   { git, directory, signal }: Repository,
@@ -128,12 +128,12 @@ async function treeContent(reader: BatchReader, id: string, format: ObjectFormat
   if (header.bytes > TREE_OBJECT_LIMIT_BYTES) return tooLarge(`a directory of ${header.bytes} bytes`);
   const content = await reader.whole(header.bytes);
   await reader.skip(1);
-  // I2: whoever keeps the objects, what counts is what their ids say.
+  // I2: verify the content against its id, because the object cache is not trusted.
   if (objectId(format, 'tree', content).toString('hex') === id) return ok(content);
   return refused(refusal('source-object-altered', `The object cache returned the wrong content for the tree ${id}.`));
 }
 
-/** Reads the sizes of all files; the answers end when the question does. */
+/** Sums the sizes of all files. Git's output ends when its input does. */
 async function measure(reader: BatchReader): Promise<Outcome<'measured'>> {
   let total = 0;
   for (;;) {

@@ -6,7 +6,7 @@ import { answerOf, formatOf, inspectCommit } from './objects.ts';
 import { defaultBranch, HEAD, withdrawn } from './origin.ts';
 import type { Git } from './process.ts';
 
-/** The newest commit of a ref, while it is being looked at. */
+/** A ref's newest commit, valid during the `lookAt` callback. */
 export interface CommitView {
   readonly ref: string;
   readonly commit: string;
@@ -16,7 +16,10 @@ export interface CommitView {
   readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;
 }
 
-/** Shows the head of an origin that no binding names yet, so with no credential. `ref: null`: its default branch. */
+/**
+ * Reads the head of an origin that no binding names yet, and therefore without credentials. `ref: null` means the
+ * default branch.
+ */
 export async function lookAt<T>(
   git: Git,
   { origin, ref: wanted, directory }: { origin: string; ref: string | null; directory: string },

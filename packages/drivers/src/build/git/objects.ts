@@ -12,33 +12,33 @@ export interface Repository {
 
 /** A recipe larger than this is not read. */
 export const RECIPE_LIMIT_BYTES = 262_144;
-/** A commit whose words are longer than this is not read. */
+/** A larger commit object is not read. */
 const COMMIT_LIMIT_BYTES = 1_048_576;
 
 export const formatOf = (id: string): ObjectFormat => (id.length === 64 ? 'sha256' : 'sha1');
 
-/** The objects that a plan rests on, each peeled to its kind and seen to exist; `null` for what is missing. */
+/** The objects that a plan is based on, each peeled to its type and confirmed to exist. `null` if missing. */
 export interface CommitObjects {
-  /** The commit that the ref named at one moment; everything else was asked for by object id. */
+  /** The commit that the ref pointed to when it was read. All other objects are requested by id. */
   readonly tip: string | null;
-  /** `tree` is `null` when the commit's bytes are not those of a proper commit with this id. */
+  /** `tree` is `null` if the bytes are not a well-formed commit with this id. */
   readonly commit: { readonly id: string; readonly tree: string | null; readonly parents: readonly string[] } | null;
   /** The first line of the commit's message. */
   readonly subject?: string;
   readonly minimum: string | null;
-  /** `content` is `null` when it is too large to be one. */
+  /** `content` is `null` if the file is too large for a recipe. */
   readonly recipe: { readonly id: string; readonly content: Buffer | null } | null;
 }
 
-/** A git that answers with objects, in the order in which they are asked for. */
+/** A running `git cat-file --batch`, which returns objects in request order. */
 export interface Contents {
   readonly reader: BatchReader;
   readonly asked: Feed;
 }
 
 /**
- * `head` is the cache's ref, `commit` a full id or `null` for the ref's own; what is `null` is not asked. Once the
- * commit is known to be a proper one, `further` goes on with the git that answered.
+ * `head` is the cache's ref. `commit` is a full id, or `null` for the ref's own commit. Other `null` fields are not
+ * looked up. Once the commit is verified, `further` runs with the same git process.
  */
 export async function inspectCommit<T = null>(
   { git, directory, signal }: Repository,
@@ -55,7 +55,8 @@ export async function inspectCommit<T = null>(
   let answer: T | null = null;
   await git.stream({ directory, words: ['cat-file', '--batch'], input: feed, signal }, async (stdout) => {
     const reader = new BatchReader(stdout);
-    // One line each: ids are hexadecimal and the path holds no control character, so no line can become two.
+    // One request per line. Ids are hexadecimal and the path has no control character, so no request can span two
+    // lines.
     const ask = (name: string, limitBytes = COMMIT_LIMIT_BYTES): Promise<Answer | null> => {
       feed.add(name);
       return answerOf(reader, limitBytes);
@@ -92,14 +93,14 @@ export async function answerOf(reader: BatchReader, limitBytes: number): Promise
   const header = parseHeader(await reader.line());
   if (header === null) return null;
   const content = header.bytes > limitBytes ? null : await reader.whole(header.bytes);
-  // The content is followed by the end of its line.
+  // A newline follows the content.
   await reader.skip(content === null ? header.bytes + 1 : 1);
   return { ...header, content };
 }
 
 const COMMIT = /^tree ([0-9a-f]+)\n(?:parent [0-9a-f]+\n)*author [^\n]+\ncommitter [^\n]+\n/;
 
-/** What a commit's own bytes say, when they are what its id says and a commit that git would write. */
+/** Parses a commit's tree and parents, if its bytes match its id and have the form that git writes. */
 function wordsOf({ id, content }: Answer): { readonly tree: string | null; readonly parents: readonly string[] } {
   const none = { tree: null, parents: [] };
   if (content === null || objectId(formatOf(id), 'commit', content).toString('hex') !== id) return none;
@@ -108,10 +109,7 @@ function wordsOf({ id, content }: Answer): { readonly tree: string | null; reado
   return { tree, parents: [...words.matchAll(/^parent (.+)$/gm)].map(([, parent]) => parent as string) };
 }
 
-/**
- * Every commit is its own ancestor; everything else is proven by git's own walk. An answer that is neither yes nor no
- * is no proof.
- */
+/** Every commit is its own ancestor. Otherwise `git merge-base` decides, and an error counts as unproven. */
 export async function isAncestor(
   { git, directory, signal }: Repository,
   older: string,

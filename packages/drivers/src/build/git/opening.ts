@@ -2,34 +2,37 @@ import { dirname } from 'node:path';
 import { userWords } from '../../system/user/words.ts';
 import type { ReaderAccount } from './reader.ts';
 
-/** What the reader is shown behind a directory that it cannot enter. */
+/** A directory exposed to the reader below a directory that it cannot enter. */
 export interface Opening {
   readonly closed: string;
   /** Below the closed directory. */
   readonly shown: string;
-  /** Only what is the reader's own, an object cache, is. */
+  /** True only for an object cache, which the reader owns. */
   readonly writable: boolean;
 }
 
 /** How git gets to an origin. */
 export interface Way {
-  /** A local origin whose owner was checked. Git itself asks only whether it is the user that reads. */
+  /**
+   * True for a local origin whose owner we have checked. Git itself checks only whether the owner is the reading user.
+   */
   readonly trusted: boolean;
-  /** The directory with a local repository's data; `null` where that is git's to find. */
+  /** The directory with a local repository's data, or `null` if git must find it. */
   readonly repository: string | null;
-  /** `null` where the reader gets there by itself. */
+  /** `null` if the reader can reach the origin without a sandbox. */
   readonly opening: Opening | null;
 }
 
 /**
- * What `setpriv` needs to become the other user, and bubblewrap to stand in a directory that only that user may enter;
- * all of it is given away.
+ * The capabilities that `setpriv` needs to switch user, and that bubblewrap needs to enter a directory that only that
+ * user may enter. All are dropped afterwards.
  */
 const KEPT_FOR_A_MOMENT = ['CAP_SETUID', 'CAP_SETGID', 'CAP_SETPCAP', 'CAP_DAC_READ_SEARCH'];
 
 /**
- * Words before git: a mount namespace of its own, in which each closed directory is an empty one that holds nothing but
- * what is shown, at its own path; and in it the reader, with no way to more. Nothing changes outside.
+ * The command prefix that runs git in its own mount namespace. There, each closed directory is replaced by an empty one
+ * that contains only the exposed path. Git runs as the reader and cannot gain privileges. Nothing changes outside the
+ * namespace.
  */
 export function openingWords(
   bubblewrap: string,
@@ -41,7 +44,7 @@ export function openingWords(
   return [
     [bubblewrap, '--die-with-parent', '--dev-bind', '/', '/'],
     [...closed].flatMap((directory) => ['--perms', '0755', '--tmpfs', directory]),
-    // Bubblewrap would make them for root alone.
+    // Bubblewrap would make these directories accessible only to root.
     [...between].flatMap((directory) => ['--perms', '0755', '--dir', directory]),
     openings.flatMap(({ shown, writable }) => [writable ? '--bind' : '--ro-bind', shown, shown]),
     [...closed].flatMap((directory) => ['--remount-ro', directory]),

@@ -19,8 +19,8 @@ export interface Origin {
 }
 
 /**
- * Brings the ref's history into a bare object cache; nothing is transferred when it is there already. `url` is the
- * origin as git is told it.
+ * Fetches the ref's history into a bare object cache. Nothing is transferred if it is already there. `url` is the
+ * origin as passed to git.
  */
 export async function fetchHead(
   git: Git,
@@ -45,13 +45,13 @@ export async function fetchHead(
   if (!found.ok) return found;
   const way = found.value;
   const fetch = () => git.run({ directory, transport: transportOf(origin), way, words, signal }, REFS_LIMIT_BYTES);
-  // An origin that was read before is asked once: what a fetch asks for first is the ref (F1).
+  // For an origin that was fetched before, skip the separate ref check: a fetch asks for the ref first anyway (F1).
   if (existsSync(join(directory, 'HEAD'))) {
     const again = await fetch();
     if (isShallow(again.stderr)) return shallow(origin);
     if (again.exit === 0) return ok('fetched');
   }
-  // Before the first fetch, and whenever one failed, the origin's own word says how it stands.
+  // Before the first fetch, and after a failed one, ask the origin for the ref.
   const head = await remoteHead(git, { origin, ref, url }, way, signal);
   if (!head.ok) return head;
   await makeCache(directory, git.reader.account);
@@ -64,7 +64,7 @@ export async function fetchHead(
   return fetched.exit === 0 ? ok('fetched') : unread(git, origin, way, fetched.stderr, signal);
 }
 
-/** Whether a local origin gives its refs out. */
+/** Whether the refs of a local origin can be listed. */
 export async function readable(git: Git, origin: string, signal: AbortSignal): Promise<Outcome<'readable'>> {
   const transport = transportOf(origin);
   if (transport !== 'file') return ok('readable');
@@ -83,7 +83,7 @@ export async function defaultBranch(git: Git, origin: string, signal: AbortSigna
   const words = ['ls-remote', '--symref', '--end-of-options', origin, 'HEAD'];
   const call = { directory: NOWHERE, transport: transportOf(origin), way: way.value, words, signal };
   const { exit, stdout, stderr } = await git.run(call, REFS_LIMIT_BYTES);
-  // The fetch follows a server's redirects, and says better what a server refuses.
+  // Leave the error to the fetch, which follows redirects and explains a server's refusal better.
   if (exit !== 0 && call.transport === 'https') return ok('refs/heads/main');
   if (exit !== 0) return unread(git, origin, way.value, stderr, signal);
   const [, ref] = /^ref: (refs\/heads\/\S+)\tHEAD$/m.exec(stdout.toString('utf8')) ?? [];
@@ -92,7 +92,7 @@ export async function defaultBranch(git: Git, origin: string, signal: AbortSigna
   return refused(refusal('source-ref-missing', `${origin} has no commit, or is on no branch.`, { remedy }));
 }
 
-/** What the origin says the ref is; asked before anything is fetched (F1). */
+/** The commit that the ref points to at the origin. Checked before anything is fetched (F1). */
 async function remoteHead(
   git: Git,
   { origin, ref, url }: Origin & { readonly url: string },
@@ -110,7 +110,7 @@ async function remoteHead(
   return refused(refusal('source-ref-missing', `${origin} has no ${ref}.`));
 }
 
-/** Git leaves the ref as it was, says so, and exits with 0. */
+/** For a shallow origin, git leaves the ref unchanged, prints a warning and exits with 0. */
 const isShallow = (stderr: string): boolean => /because shallow roots are not allowed to be updated/.test(stderr);
 
 const shallow = (origin: string): Outcome<never> =>
@@ -119,7 +119,7 @@ const shallow = (origin: string): Outcome<never> =>
 export const withdrawn = (origin: string): Outcome<never> =>
   refused(refusal('work-aborted', `Reading ${origin} was withdrawn.`));
 
-/** Why an origin was not read, with what keeps the reader from it where something does. */
+/** The refusal for an origin that could not be read. Names the path that blocks the reader, if there is one. */
 async function unread(
   git: Git,
   origin: string,

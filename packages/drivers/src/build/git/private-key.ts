@@ -11,8 +11,8 @@ const OPENSSH_MAGIC = 'openssh-key-v1\0';
 const PASSPHRASE = { fault: 'it has a passphrase' };
 
 /**
- * Reads a key as people paste it: with any line ends or none, indented, or with `\n` written out. The fault says what
- * it is instead, and holds nothing of it.
+ * Parses a pasted key: with any line endings or none, indented, or with literal `\n`. A fault says what the text is
+ * instead, and includes none of it.
  */
 export function readPrivateKey(bytes: Buffer): PrivateKey | { readonly fault: string } {
   const decoded = decodeText(bytes);

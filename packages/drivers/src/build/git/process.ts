@@ -6,15 +6,15 @@ import { GIT_ENVIRONMENT, gitArguments, settingVariables, type Transport } from 
 import { type Opening, openingWords, type Way } from './opening.ts';
 import type { Reader } from './reader.ts';
 
-/** Standard error is kept for people; more than this is cut. */
+/** Maximum size of the standard error that is kept for messages. */
 const STDERR_LIMIT_BYTES = 16_384;
 
 export interface GitCall {
-  /** Another program that the reader runs in place of git, absolute. */
+  /** The absolute path of another program to run as the reader, instead of git. */
   readonly program?: string;
   readonly directory: string | null;
   readonly transport?: Transport;
-  /** To the origin; left out where git reads an object cache alone. */
+  /** How to reach the origin. Omitted if git reads only an object cache. */
   readonly way?: Way;
   readonly words: readonly string[];
   /** Lines or bytes for standard input. */
@@ -36,28 +36,28 @@ export class GitOutputTooLarge extends Error {
   }
 }
 
-/** What a git that talks to one server has beside its words. Its other calls have none of it. */
+/** Extra settings for git calls that contact one server. Other calls do not get them. */
 export interface GitConnection {
-  /** Given in the environment: every user can read a program's words. */
+  /** Passed in the environment, because every user can read a program's arguments. */
   readonly settings?: Readonly<Record<string, string>>;
   readonly environment?: Readonly<Record<string, string>>;
-  /** It starts there, even where it could not get there by the path. */
+  /** The working directory. Git starts there even if the reader could not reach it by path. */
   readonly directory?: string;
-  /** Taken out of what git and the server say (F30). */
+  /** Secrets to redact from the output of git and the server (F30). */
   readonly hidden?: readonly string[];
 }
 
 export interface GitProgram {
-  /** Absolute. */
+  /** The absolute path of git. */
   readonly program: string;
-  /** A PEM file that https origins are trusted by in place of the system's. */
+  /** A PEM file of certificates to trust for https origins, instead of the system's. */
   readonly certificates: string | null;
   readonly reader: Reader;
   /** Absolute path of `bwrap`; `null` where it is not installed. */
   readonly bubblewrap: string | null;
-  /** The way to the object caches, where the reader does not get there by itself. */
+  /** Exposes the object caches if the reader cannot reach them directly. */
   readonly opening: Opening | null;
-  /** The configuration that git has for a trusted origin. */
+  /** The git configuration file used for a trusted origin. */
   readonly trusting: string;
   readonly connection?: GitConnection;
 }
@@ -73,17 +73,17 @@ export class Git {
     return this.#program.reader;
   }
 
-  /** Whether a way that is closed to the reader could be opened. */
+  /** Whether a sandbox is available to open paths that the reader cannot enter. */
   get opens(): boolean {
     return this.#program.bubblewrap !== null;
   }
 
-  /** The same one, with nothing opened to it. */
+  /** A copy of this git without any opening. */
   get alone(): Git {
     return new Git({ ...this.#program, opening: null });
   }
 
-  /** The same one, for one server. */
+  /** A copy of this git with the settings for one server. */
   connected(connection: GitConnection): Git {
     return new Git({ ...this.#program, connection });
   }
@@ -102,17 +102,17 @@ export class Git {
     return { exit, stdout: Buffer.concat(chunks), stderr };
   }
 
-  /** Runs `read` over the output; when it throws, git is killed and the error comes out here. */
+  /** Runs `read` on the output. If `read` throws, git is killed and the error is rethrown. */
   async stream(
     call: GitCall,
     read: (stdout: AsyncIterable<Buffer>) => Promise<void>,
   ): Promise<Omit<GitAnswer, 'stdout'>> {
     const child = this.#start(call);
     const kill = (): void => {
-      // Only while git itself has not been reaped does its number surely name its group (F12).
+      // Git's pid reliably identifies its process group only until git is reaped (F12).
       if (child.exitCode === null && child.signalCode === null) killGroup(child);
     };
-    // Taken up at once: when a child ends before anybody reads, Node lets its unread output flow away.
+    // Pipe immediately, because Node discards unread output when a child exits before anything reads it.
     const stdout = child.stdout.pipe(new PassThrough());
     const ended = new Promise<number | null>((resolve) => {
       child.once('close', resolve);
@@ -154,11 +154,11 @@ export class Git {
       call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
     const { argv, as } = this.#asReader([...first, ...words], way, cwd);
     const child = spawn(argv[0] ?? program, argv.slice(1), {
-      // Node goes there before it becomes the reader.
+      // Node changes directory before it switches to the reader.
       cwd,
       env: {
         ...GIT_ENVIRONMENT,
-        // Git's helpers lie beside it, and in no directory of Windows.
+        // Git's helpers are in its own directory, not in a Windows system directory.
         ...(ON_WINDOWS ? { PATH: `${dirname(program)};${GIT_ENVIRONMENT['PATH']}` } : {}),
         ...(way?.trusted === true ? { GIT_CONFIG_GLOBAL: trusting } : {}),
         ...(settings === undefined ? {} : settingVariables(settings)),
@@ -170,7 +170,7 @@ export class Git {
     });
     // A git that ends early closes its input; its exit status says why.
     child.stdin.on('error', () => undefined);
-    // A file that is its input is closed when git ends, and git's input when the file cannot be read.
+    // `pipeline` closes an input file when git exits, and closes git's input if the file cannot be read.
     pipeline(Readable.from(input ?? []), child.stdin, () => undefined);
     return child;
   }
@@ -185,7 +185,7 @@ export class Git {
       return { argv: [...openingWords(bubblewrap, openings, reader.account), ...called], as: {} };
     }
     const { uid, gid } = reader.account;
-    // Node gives up every further group of root's with these.
+    // Setting these also makes Node drop root's supplementary groups.
     return { argv: called, as: { uid, gid } };
   }
 }

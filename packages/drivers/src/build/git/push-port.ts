@@ -8,11 +8,11 @@ import { PushStore } from './push-store.ts';
 import { PushedCache } from './pushed-cache.ts';
 import { acceptPush, knownCommits, type Push, type Pushed, pushedHead } from './pushes.ts';
 
-/** Takes commits from a clone. Whether the binding allows that is the caller's to ask. */
+/** Accepts commits from a clone. The caller must check that the binding allows it. */
 export interface PushPort {
-  /** Commits that a push may leave out, with all that they need. */
+  /** The commits that a push may omit, together with all objects that they need. */
   pushed(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
-  /** Keeps a commit durably, or nothing of the pack. What `pack` or the disk throws comes out here. */
+  /** Stores a commit durably, or else keeps nothing of the pack. Errors from `pack` or the disk propagate. */
   push(push: Push, pack: AsyncIterable<Buffer>, signal: AbortSignal): Promise<Outcome<'kept'>>;
 }
 
@@ -21,11 +21,13 @@ type Reader<T> = (pushed: { readonly directory: string; readonly head: string } 
 
 export interface PushedCommits {
   readonly port: PushPort;
-  /** Runs `read` with the cache of the wanted commit where that is a pushed one, and otherwise with `null`. */
+  /** Runs `read` with the wanted commit's cache if that commit was pushed, and with `null` otherwise. */
   reading<T>(wanted: Wanted, signal: AbortSignal, read: Reader<T>): Promise<Outcome<T>>;
 }
 
-/** The pushed commits below `root`. Work on those of one target is done in turn; an upload holds nobody up. */
+/**
+ * Manages the pushed commits below `root`. Work on one target is serialized, but an upload in progress blocks nothing.
+ */
 export function createPushes(
   root: string | null,
   open: (signal: AbortSignal) => Promise<Outcome<{ readonly git: Git; readonly caches: string }>>,

@@ -5,15 +5,15 @@ import type { Push } from './pushes.ts';
 interface Arrival {
   readonly target: string;
   ownBytes: number;
-  /** Its own and those of every push beside it, which may have been kept since. */
+  /** The bytes of this push and of every concurrent one, which may have been stored since. */
   allBytes: number;
 }
 
-/** Holds the packs of each target to its limit, however many arrive at once. */
+/** Enforces each target's size limit for packs, even across concurrent pushes. */
 export class PushRoom {
   readonly #arrivals = new Set<Arrival>();
 
-  /** Lends `keep` the bytes, which throw before the first one that has no room. */
+  /** Passes the bytes to `keep`. The stream throws before the first chunk that exceeds the limit. */
   async lend<T>(
     { target, limitBytes }: Push,
     store: PushStore,

@@ -12,11 +12,11 @@ const INDEX = 'index.json';
 const commitId = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/);
 const indexSchema = z.object({
   schema: z.literal('idunn.pushes/v1'),
-  /** In the order in which they came: each may rest on objects of those before it. */
+  /** In arrival order. Each pack may depend on objects in earlier ones. */
   packs: z.array(z.string().regex(/^[0-9a-f-]{36}\.pack$/)),
-  /** Each is there with its whole history; the newest comes first. */
+  /** Newest first. Each commit is stored with its whole history. */
   commits: z.array(commitId),
-  /** The newest that was pushed to be deployed. */
+  /** The newest commit that was pushed for deployment. */
   head: commitId.nullable(),
 });
 export type PushIndex = z.infer<typeof indexSchema>;
@@ -24,11 +24,11 @@ export type PushIndex = z.infer<typeof indexSchema>;
 export const NOTHING_PUSHED: PushIndex = { schema: 'idunn.pushes/v1', packs: [], commits: [], head: null };
 
 /**
- * The pushed commits of one target, which no origin could give back. The daemon keeps their packs as bytes that it
- * never looks into. A pack counts once the index names it (I6).
+ * Stores one target's pushed commits, which no origin could restore. The daemon keeps their packs as opaque bytes. A
+ * pack is committed once the index names it (I6).
  */
 export class PushStore {
-  /** Files that are being received, by path: all others that no index names are left from a daemon that died. */
+  /** The paths of the files being received. Any other file that no index names was left by a crashed daemon. */
   static readonly #arriving = new Set<string>();
   readonly directory: string;
   constructor(directory: string) {
@@ -43,7 +43,7 @@ export class PushStore {
     return parsed.success ? ok(parsed.data) : this.damaged(`${INDEX} cannot be read`);
   }
 
-  /** Of the packs that count. One that is missing is named where it is needed. */
+  /** The total size of the indexed packs. A missing pack is reported when it is needed. */
   async keptBytes(): Promise<number> {
     const index = await this.index();
     const packs = index.ok ? index.value.packs : [];
@@ -58,7 +58,7 @@ export class PushStore {
     );
   }
 
-  /** Writes a pack to the disk and lends its name to `use`. It stays only if the index names it then. */
+  /** Writes a pack to disk and passes its name to `use`. The pack is kept only if the index names it afterwards. */
   async withPack<T>(bytes: AsyncIterable<Buffer>, use: (pack: string) => Promise<T>): Promise<T> {
     const pack = `${randomUUID()}.pack`;
     const file = join(this.directory, pack);
@@ -78,7 +78,7 @@ export class PushStore {
     return refused(refusal('release-write-failed', `Keeping the pushed commit failed: ${written.because}.`));
   }
 
-  /** Deletes the packs that do not count. Nobody may save meanwhile. */
+  /** Deletes the packs that the index does not name. No `save` may run concurrently. */
   async sweep(): Promise<void> {
     const index = await this.index();
     if (!index.ok) return;

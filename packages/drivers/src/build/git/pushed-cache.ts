@@ -14,7 +14,7 @@ import type { PushIndex, PushStore } from './push-store.ts';
 export class PushedCache {
   readonly repository: Repository;
   readonly #store: PushStore;
-  /** Names the packs that the cache holds, and nothing else; absent while that is not so. */
+  /** A marker file that identifies the exact set of packs in the cache. Absent while the cache is being changed. */
   readonly #mark: string;
   constructor(git: Git, place: string, store: PushStore, signal: AbortSignal) {
     this.repository = { git, directory: join(place, 'objects.git'), signal };
@@ -22,7 +22,9 @@ export class PushedCache {
     this.#mark = join(place, 'holds');
   }
 
-  /** Makes it hold exactly these packs. `commit` is any of the repository, for its object format. */
+  /**
+   * Makes the cache contain exactly these packs. `commit` is any commit of the repository, and gives the object format.
+   */
   async hold(packs: PushIndex['packs'], commit: string): Promise<Outcome<'held'>> {
     const { git, directory, signal } = this.repository;
     const isMarked = (await readIfThere(this.#mark)) === (await this.#markOf(packs));
@@ -38,7 +40,7 @@ export class PushedCache {
       if (!existsSync(join(this.#store.directory, pack))) return this.#store.damaged(`${pack} is missing`);
       const { exit, stderr } = await this.add(pack);
       if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
-      // A cache that cannot be written says nothing of the packs.
+      // A failure to write the cache does not mean that the packs are damaged.
       if (exit === null || /No space left|quota exceeded/.test(stderr))
         return unreachable(PUSHED_ORIGIN, stderr, signal);
       if (exit !== 0) return this.#store.damaged(stderr.split('\n')[0] ?? pack);
@@ -47,14 +49,17 @@ export class PushedCache {
     return ok('held');
   }
 
-  /** The reader unpacks it, and names each object by the digest of its bytes. */
+  /** Indexes the pack as the reader. Git names each object by the digest of its bytes. */
   add(pack: string): Promise<GitAnswer> {
     const { git, directory, signal } = this.repository;
     const input = createReadStream(join(this.#store.directory, pack));
     return git.run({ directory, words: ['index-pack', '--stdin', '--fix-thin'], input, signal }, 1_024);
   }
 
-  /** Git's own walk over all that `commits` need beyond the `whole` ones; `--objects` asks for trees and files too. */
+  /**
+   * Runs `git rev-list` over everything that `commits` need beyond the `whole` commits. `--objects` includes trees and
+   * files.
+   */
   walk(commits: readonly string[], whole: readonly string[], ...options: readonly string[]): Promise<GitAnswer> {
     const { git, directory, signal } = this.repository;
     const input = [...commits.map((id) => `${id}\n`), ...whole.map((id) => `^${id}\n`)];
@@ -65,7 +70,7 @@ export class PushedCache {
     await placePrivate(this.#mark, await this.#markOf(packs));
   }
 
-  /** What cleans caches by age takes single files away. */
+  /** Includes the pack directory's file names, because age-based cache cleaners delete individual files. */
   async #markOf(packs: PushIndex['packs']): Promise<string> {
     return digestJson([packs, (await namesIn(join(this.repository.directory, 'objects/pack'))).toSorted()]);
   }

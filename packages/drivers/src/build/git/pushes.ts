@@ -7,9 +7,11 @@ import { withdrawn } from './origin.ts';
 import { NOTHING_PUSHED, type PushIndex, type PushStore } from './push-store.ts';
 import type { PushedCache } from './pushed-cache.ts';
 
-/** Pushed commits that are kept with their history: no fewer than a target can retain releases. */
+/**
+ * Maximum number of pushed commits kept with their history. At least as many as the releases that a target can retain.
+ */
 const COMMITS_LIMIT = 1_000;
-/** More packs than this are merged into one, without what no kept commit needs. */
+/** More packs than this are merged into one, dropping objects that no kept commit needs. */
 export const PACKS_LIMIT = 16;
 /** A pack of no object is a header and a checksum. */
 const EMPTY_PACK_BYTES = { sha1: 32, sha256: 44 } as const;
@@ -18,31 +20,31 @@ export interface Push {
   readonly target: string;
   readonly commit: string;
   readonly minimumRevision: string;
-  /** Kept for a plan only: a plain deployment does not turn to it. */
+  /** True if the commit is only for a plan. A plain deployment does not use it. */
   readonly preview: boolean;
-  /** For the target's kept packs and those that arrive, together. */
+  /** Limit for the target's stored and incoming packs together. */
   readonly limitBytes: number;
 }
 
-/** The pushed commits of one target, while nobody else works on them. */
+/** One target's pushed commits, held under exclusive access. */
 export interface Pushed {
   readonly store: PushStore;
   readonly cache: PushedCache;
   readonly index: PushIndex;
 }
 
-/** Commits that a sender may leave out, with all that they need. */
+/** The commits that a sender may omit, together with all objects that they need. */
 export async function knownCommits({ cache, index }: Pushed): Promise<Outcome<readonly string[]>> {
   const [newest] = index.commits;
   if (newest === undefined) return ok([]);
   const held = await cache.hold(index.packs, newest);
   if (!held.ok) return held;
-  // The sender may have rewritten the pushed ones, and still has what came before them.
+  // Include ancestors, because the sender may have rewritten the pushed commits but still has earlier ones.
   const { stdout } = await cache.walk(index.commits, [], `--max-count=${COMMITS_LIMIT}`);
   return ok([...new Set([...index.commits, ...(stdout.toString().match(/^[0-9a-f]+$/gm) ?? [])])]);
 }
 
-/** Keeps a pack if it completes a commit that the binding admits. Nothing in it is trusted unproven. */
+/** Stores a pack if it completes a commit that the binding allows. Everything in the pack is verified. */
 export async function acceptPush(pushed: Pushed, push: Push, pack: string): Promise<Outcome<'kept'>> {
   const { store, cache } = pushed;
   const { commit } = push;
@@ -93,7 +95,10 @@ async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: str
   return refused(refusal('minimum-revision-unproven', reason));
 }
 
-/** The old packs count until the new one alone has given every kept commit back. If not, the next push tries. */
+/**
+ * Keeps the old packs until the merged pack alone is verified to contain every kept commit. After a failure, the next
+ * push retries.
+ */
 async function merge({ store, cache, index }: Pushed, commit: string): Promise<void> {
   const { git, directory, signal } = cache.repository;
   const words = ['pack-objects', '--quiet', '--revs', '--stdout', '--delta-base-offset'];
@@ -108,8 +113,8 @@ async function merge({ store, cache, index }: Pushed, commit: string): Promise<v
 }
 
 /**
- * The pushed commit that is wanted, or whose history must contain it; `null` where none was pushed. Without a wanted
- * one it is the newest that was pushed to be deployed.
+ * The wanted commit if it was pushed. Otherwise the newest commit pushed for deployment, whose history must contain the
+ * wanted one. `null` if there is none.
  */
 export async function pushedHead({ cache, index }: Pushed, wanted: string | null): Promise<Outcome<string | null>> {
   const head = wanted !== null && index.commits.includes(wanted) ? wanted : index.head;

@@ -13,7 +13,7 @@ export interface Reading {
   readonly uid: number;
   /** The account that fleet.toml names, or `null` for the default ones. */
   readonly reader: string | null;
-  /** Accounts whose local repositories are read beside those of root, the daemon's user and the reader. */
+  /** Accounts whose local repositories may be read, in addition to those of root, the daemon's user and the reader. */
   readonly originOwners: readonly string[];
 }
 
@@ -25,8 +25,8 @@ export interface Reader {
 }
 
 /**
- * Only root can read as somebody else, and root itself never reads: where the fleet names nobody, the first of the
- * default readers that this machine has does. What is named and cannot be had is refused, never passed over.
+ * Chooses the reader. Only root can switch to another user, and root itself never reads. If the fleet names no reader,
+ * the first default account that exists is used. A named account that is unusable is refused, never skipped.
  */
 export async function readerFor({ uid, reader, originOwners }: Reading): Promise<Outcome<Reader>> {
   const owners = new Set([0, uid]);

@@ -3,7 +3,7 @@ import { FALLBACK_RECIPE, objectId, type SourceRequest } from '@idunn/release';
 import type { Listing } from './listing.ts';
 import { type CommitObjects, formatOf, RECIPE_LIMIT_BYTES } from './objects.ts';
 
-/** The commit's recipe. The binding's fallback stands in only where nothing is at the recipe's path. */
+/** The commit's recipe. The binding's fallback is used only if nothing exists at the recipe's path. */
 export function chooseRecipe(
   { recipePath, fallbackRecipe }: SourceRequest,
   commit: string,

@@ -3,9 +3,9 @@ import { dirname, join, resolve } from 'node:path';
 
 /** Where git looks for the data of an origin, in its order. */
 const PLACES = ['/.git', '', '.git/.git', '.git'] as const;
-/** What a directory holds that git takes for a repository. */
+/** The entries that git requires in a repository directory. */
 const PARTS = ['HEAD', 'objects', 'refs'] as const;
-/** A file of git's that names another place holds one path; a longer one is not followed. */
+/** A git pointer file holds one path. A longer file is not followed. */
 const POINTER_LIMIT_BYTES = 8_192;
 
 export interface FoundRepository {
@@ -13,11 +13,11 @@ export interface FoundRepository {
   readonly repository: string;
   /** Every directory that git enters: a linked worktree, or a submodule, has its data elsewhere. */
   readonly entered: readonly string[];
-  /** All that decides what is read belongs to these owners. */
+  /** True if every path that determines what is read belongs to a trusted owner. */
   readonly trusted: boolean;
 }
 
-/** What git would read for a local origin; `null` where it would find nothing that can be looked at. */
+/** The repository that git would read for a local origin, or `null` if none can be inspected. */
 export async function repositoryAt(origin: string, owners: ReadonlySet<number>): Promise<FoundRepository | null> {
   for (const place of PLACES) {
     const path = `${resolve(origin)}${place}`;
@@ -25,7 +25,7 @@ export async function repositoryAt(origin: string, owners: ReadonlySet<number>):
     if (kind === null) continue;
     const trusted = (await belong(path, owners)) && (!path.endsWith('/.git') || (await belong(dirname(path), owners)));
     if (kind === 'repository') return { repository: path, entered: [path], trusted };
-    // What a stranger wrote is not followed.
+    // Do not follow a pointer file of an untrusted owner.
     if (!trusted) return { repository: path, entered: [dirname(path)], trusted };
     return linkedBy(path, owners).catch(() => null);
   }
@@ -39,7 +39,7 @@ async function kindOf(path: string): Promise<'repository' | 'pointer' | null> {
   return about?.isDirectory() === true && parts.every((part) => part !== null) ? 'repository' : null;
 }
 
-/** By a `.git` that is a file: `gitdir:` and a path, from where `commondir` may lead on to what worktrees share. */
+/** Follows a `.git` file: `gitdir:` gives a directory, whose `commondir` may lead to the data that worktrees share. */
 async function linkedBy(pointer: string, owners: ReadonlySet<number>): Promise<FoundRepository | null> {
   const [, directory] = /^gitdir: (.+)$/.exec((await pathIn(pointer)) ?? '') ?? [];
   if (directory === undefined) return null;
@@ -56,7 +56,7 @@ async function pathIn(file: string): Promise<string | null> {
   return (await readFile(file, 'utf8')).replace(/[\r\n]+$/, '');
 }
 
-/** A link counts with what it leads to. */
+/** For a symlink, both the link and its target must belong to one of the owners. */
 async function belong(path: string, owners: ReadonlySet<number>): Promise<boolean> {
   return (await Promise.all([lstat(path), stat(path)])).every(({ uid }) => owners.has(uid));
 }

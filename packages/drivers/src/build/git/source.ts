@@ -36,36 +36,39 @@ import { chooseRecipe } from './recipe.ts';
 import type { CommitSubjects } from './subjects.ts';
 import { resolveSubmodules } from './submodules.ts';
 
-/** A listing of more entries is not kept in memory from plan to stage. */
+/** A larger listing is not cached in memory between planning and staging. */
 const KEPT_ENTRIES_LIMIT = 10_000;
 
 export interface GitSourceOptions {
   /** The git program, absolute. */
   readonly git: string;
   /**
-   * Bare object caches: `<cache>/<target>.git`, and below `<cache>/<target>.modules` those of its submodules; in a
-   * directory of its own for a reader that is not the daemon's user. Its parent is the daemon's too.
+   * The directory of the bare object caches: `<cache>/<target>.git`, and `<cache>/<target>.modules` for submodules. A
+   * reader other than the daemon's user gets its own subdirectory. The daemon also owns the parent directory.
    */
   readonly cache: string;
-  /** Who reads, asked at each use; by default the daemon's own user. */
+  /** Returns the reader settings, and is called on each use. The default reader is the daemon's own user. */
   readonly reading?: () => Reading;
   /** The authority's stage directory. */
   readonly stages: string;
   readonly clock: Clock;
-  /** Opens the way to what is root's own. */
+  /** Used to give the reader access through directories that only root can enter. */
   readonly bubblewrap?: Bubblewrap;
-  /** A PEM file of certificates that https origins are trusted by in place of the system's. */
+  /** A PEM file of certificates to trust for https origins, instead of the system's. */
   readonly certificates?: string;
   /** Without it, no origin gets a credential, and none is read over ssh. */
   readonly privateOrigins?: PrivateOrigins;
-  /** Where pushed commits are kept, in a directory for each target. It is no cache. Without it none are taken. */
+  /**
+   * The directory of pushed commits, with one subdirectory per target. It is not a cache. If omitted, pushes are not
+   * accepted.
+   */
   readonly pushes?: string;
-  /** Is told the subject of each commit that is resolved. */
+  /** Receives the subject line of each resolved commit. */
   readonly subjects?: Pick<CommitSubjects, 'keep'>;
 }
 
 export interface GitSource extends SourcePort, PushPort {
-  /** Who reads now, seen to get to the object caches. */
+  /** The current reader, after checking that it can reach the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
   /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
   look<T>(
@@ -75,11 +78,11 @@ export interface GitSource extends SourcePort, PushPort {
   ): Promise<Outcome<T>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
-  /** Whether a local origin can be read now; nothing is fetched, and the network is not asked. */
+  /** Whether a local origin is readable now. Fetches nothing, and does not use the network. */
   readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
 }
 
-/** A repository of a plan, where it lies in the whole tree, and which tree of it is meant. */
+/** One repository of a plan, with its path in the whole tree and the id of its tree. */
 interface Part extends Origin {
   readonly directory: string;
   readonly base: string;
@@ -89,17 +92,17 @@ interface Part extends Origin {
 /** A git repository as a source, read by plumbing alone: no work tree, no checkout, no filters. */
 export function createGitSource(options: GitSourceOptions): GitSource {
   const { stages, clock, certificates = null, bubblewrap = null, reading = ownReading } = options;
-  /** What was listed to plan is not listed again to stage: a tree never changes under its id. */
+  /** Caches the listings from planning for staging, because a tree never changes under its id. */
   let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
 
   let lookedAt: string | null = null;
   const descent = new Descent();
   let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
 
-  /** A git as the fleet wants repositories to be read now, and where its object caches are. */
+  /** Returns a git for the fleet's current reader settings, and the location of its object caches. */
   async function open(signal: AbortSignal): Promise<Outcome<Opened>> {
     const asked = JSON.stringify(reading());
-    // The caches can be thrown away at any time, and the way to them with them.
+    // The cache directory may be deleted at any time, so check that it still exists.
     if (last?.asked === asked && existsSync(last.trusting)) return ok(last.opened);
     const reader = await readerFor(reading());
     if (!reader.ok) return reader;
@@ -119,14 +122,14 @@ export function createGitSource(options: GitSourceOptions): GitSource {
         ? join(directory, `${target}.git`)
         : join(directory, `${target}.modules`, `${digestBytes(submodule).slice('sha256:'.length)}.git`);
     const now = { git, directoryOf, caches: directory };
-    // What nobody waited for proves nothing.
+    // Do not cache the result of an aborted check, which proves nothing.
     if (!signal.aborted) last = { asked, trusting, opened: now };
     return ok(now);
   }
 
   const pushes = createPushes(options.pushes ?? null, open);
 
-  /** `pushed`: the cache that holds the commit already, and the pushed commit that leads to it. */
+  /** `pushed`: the cache that already contains the commit, and the pushed commit whose history includes it. */
   async function resolve(
     { git, directoryOf }: Opened,
     request: SourceRequest,
@@ -135,7 +138,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   ): Promise<Outcome<ResolvedSource>> {
     const { target, minimumRevision, recipePath, collidingNames, lfsPointers } = request;
     const { origin, ref } = pushed === null ? request : { origin: PUSHED_ORIGIN, ref: PUSHED_REF };
-    // One pushed commit has one plan, whether it is asked for by its id or as the newest.
+    // A pushed commit gets the same plan whether it is requested by id or as the newest.
     const selection = pushed !== null && request.selection === 'ref-head' ? 'pinned-object' : request.selection;
     let fetchMs = 0;
     const fetch = async (directory: string, from: Origin): Promise<Outcome<'fetched'>> => {
@@ -206,7 +209,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     return ok({ facts, recipe: content.toString('base64'), fetchMs });
   }
 
-  /** The repositories that a plan froze; the whole tree's own comes first. */
+  /** The repositories that a plan froze, starting with the top-level one. */
   const partsOf = (
     { directoryOf }: Opened,
     target: string,
@@ -217,7 +220,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
   ];
 
-  /** Everything in every part. Names that may collide were judged when the plan was made. */
+  /** Lists every part. Name collisions were already checked during planning. */
   async function listParts(
     git: Git,
     parts: readonly Part[],
@@ -282,7 +285,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, tree, signal));
     let copied = await copy();
     if (!copied.ok && copied.refusal.code === 'source-unreachable' && (await readdir(tree)).length === 0) {
-      // A cache can be thrown away at any time; what the plan froze is fetched again.
+      // A cache may be deleted at any time, so fetch the plan's frozen sources again.
       lastListings = null;
       for (const part of parts.filter(({ origin }) => origin !== PUSHED_ORIGIN)) {
         const fetched = await fetchOrigin(git, { ...part, target }, options.privateOrigins, signal);
@@ -292,7 +295,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     }
     lastListings = null;
     if (!copied.ok) return copied;
-    // I2: what counts is what is on disk, not what was meant to be written.
+    // I2: verify the tree as it is on disk, rather than trusting the writes.
     const onDisk = await treeIdOf(tree, facts);
     if (onDisk === facts.tree) {
       for (const link of copied.value) await unlinkIfThere(join(tree, link));
@@ -357,7 +360,7 @@ const ownReading = (): Reading => ({ uid: process.geteuid?.() ?? -1, reader: nul
 const malformed = (commit: string): Outcome<never> =>
   refused(refusal('source-commit-malformed', `The bytes of the commit ${commit} are not those of a proper commit.`));
 
-/** What git itself cannot deliver is a refusal; everything else that is thrown goes on. */
+/** Converts oversized or truncated git output into a refusal. Rethrows any other error. */
 async function asOutcome<T>(origin: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await work();

@@ -12,7 +12,7 @@ import { complaintOf, type Visit } from './remote.ts';
 export interface SshOptions {
   /** The OpenSSH client and its `ssh-keyscan`, absolute; `null` for one that is not installed. */
   readonly find: (program: 'ssh' | 'ssh-keyscan') => string | null;
-  /** A directory of the daemon's alone, best on a tmpfs, where a key lies while it is used. */
+  /** A directory private to the daemon, preferably on a tmpfs, that holds a key while it is in use. */
   readonly keys: string;
 }
 
@@ -34,7 +34,7 @@ const OPTIONS = [
   'ServerAliveCountMax=3',
   'LogLevel=ERROR',
 ] as const;
-/** The best first. */
+/** In order of preference. */
 const KEY_TYPES = ['ssh-ed25519', 'ecdsa-sha2', 'ssh-rsa'] as const;
 const DENIED = /Permission denied \(|Repository not found|could not be found or you don't have permission/i;
 
@@ -70,7 +70,7 @@ export async function overSsh(visit: Visit, at: SshOrigin, options: SshOptions):
   const directory = await mkdtemp(join(options.keys, 'fetch-'));
   let fetched: Outcome<'fetched'>;
   try {
-    // Its parent is closed to all but the daemon, so only a program that is started in it gets to the key.
+    // Only the daemon can enter the parent, so only a program started in this directory can reach the key.
     await chmod(directory, 0o711);
     const owner = git.reader.account ?? undefined;
     await placePrivate(join(directory, 'key'), key.text, owner);
@@ -87,14 +87,14 @@ export async function overSsh(visit: Visit, at: SshOrigin, options: SshOptions):
 
 /** Git's own ssh transport takes options only through a shell; its `ext` transport starts a program by argv. */
 function urlOf(ssh: string, { user, host, port, path }: SshOrigin): string {
-  // The server's shell reads this word, as it does Git's own.
+  // The server's shell parses this command, as it does with Git's own ssh transport.
   const command = `git-upload-pack '${path.replaceAll(/['!]/g, "'\\$&'")}'`;
   const options = OPTIONS.flatMap((option) => ['-o', option]);
   const argv = [ssh, '-F', 'none', '-T', ...options, '-l', user, '-p', String(port), '--', host, command];
   return `ext::${argv.map((word) => word.replaceAll(/[% ]/g, '%$&')).join(' ')}`;
 }
 
-/** Asks the server for its keys, only to show them: whether they are its own is for the operator to judge. */
+/** Fetches the server's host keys only to display them. The operator must judge whether they are authentic. */
 async function notPinned(visit: Visit, { host, port }: SshOrigin, keyscan: string): Promise<Outcome<never>> {
   const { git, origin, access, signal } = visit;
   const words = ['-T', '10', '-t', 'ed25519,ecdsa,rsa', '-p', String(port), '--', host];

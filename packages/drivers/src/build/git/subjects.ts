@@ -1,7 +1,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** For each target. Those of its retained releases are among them, unless as many commits were only planned since. */
+/**
+ * Subjects kept per target. They cover its retained releases, unless this many commits have only been planned since.
+ */
 const COMMITS_LIMIT = 100;
 const SUBJECT_LIMIT = 200;
 
@@ -13,12 +15,12 @@ export function subjectIn(commit: Buffer): string {
 }
 
 /**
- * The subjects of the commits that were planned, for people to read. They are a cache beside the plans, so that they
- * change no digest, and a status starts no Git. A file that is lost or damaged costs only its subjects.
+ * The subject lines of planned commits, for display. They are cached outside the plans, so that they change no digest
+ * and a status needs no Git. A lost or damaged file loses only its subjects.
  */
 export class CommitSubjects {
   readonly #directory: string;
-  /** The last answer about each target: a status asks the same again and again. */
+  /** The last result per target, because status requests repeat the same lookup. */
   readonly #asked = new Map<string, { readonly commit: string; readonly subject: string | undefined }>();
 
   constructor(directory: string) {
@@ -42,7 +44,7 @@ export class CommitSubjects {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
       writeFileSync(this.#fileOf(target), JSON.stringify(newest), { mode: 0o600 });
     } catch {
-      // No deployment fails for want of a subject.
+      // A missing subject must not fail a deployment.
     }
   }
 

@@ -13,9 +13,9 @@ export interface SubmoduleReading {
 }
 
 /**
- * Every submodule below a tree, at the commit that is recorded there, from the origin that the binding admits for its
- * path, those inside others included. What the tree itself says of origins (`.gitmodules`) is never read (I11). All
- * that are not admitted are named before anything of the level is fetched (F1).
+ * Resolves all submodules below a tree, recursively. Each uses its recorded commit and the origin that the binding
+ * allows for its path. `.gitmodules` is never read (I11). All disallowed submodules of a level are reported before
+ * anything of that level is fetched (F1).
  */
 export async function resolveSubmodules(
   listing: Listing,

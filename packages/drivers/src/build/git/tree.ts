@@ -13,10 +13,9 @@ export interface TreeLine {
 }
 
 /**
- * Reads the bytes of one tree object: `MODE SPACE NAME NUL ID`, again and again. Git's own readers forgive much: they
- * turn modes that do not exist into ones that do, and take names twice or out of order. Here the tree is what its bytes
- * say or it is refused, since nothing that is copied from a forgiven one could have its id. `base` is the directory's
- * own path, with a slash at its end unless it is the root.
+ * Parses one tree object, a sequence of `MODE SPACE NAME NUL ID`. Git's own parsers are lenient: they normalize invalid
+ * modes, and accept duplicate or unsorted names. This parser refuses such trees, because a copy of one could never have
+ * its id. `base` is the directory's path, with a trailing slash unless it is the root.
  */
 export function parseTree(
   bytes: Buffer,
@@ -70,7 +69,7 @@ export function parseTree(
 
 const modeOf = (text: string): Mode | null => MODES.find((mode) => mode === text) ?? null;
 
-/** Names that differ only in what cannot be seen are shown by their code points. */
+/** Non-ASCII characters are shown as code points, because the names may look identical. */
 function collide(base: string, first: string, second: string): Outcome<never> {
   const shown = (name: string): string => JSON.stringify(base + name).replace(/[^\x20-\x7e]/gu, escaped);
   const reason = `${shown(first)} and ${shown(second)} collide on file systems that fold case or normalize names.`;

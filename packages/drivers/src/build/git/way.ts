@@ -11,19 +11,19 @@ import { repositoryAt } from './repository-at.ts';
 
 const PLAIN: Way = { trusted: false, repository: null, opening: null };
 const WRITABLE_BY_OTHERS = 0o022;
-/** Everybody may make entries there, and nobody may move those of others. */
+/** Anyone may create entries in the directory, but nobody may move another user's. */
 const STICKY = 0o1000;
 
 /**
- * The way to an origin. Where a directory on it is closed to the reader, the daemon opens it only when everything on
- * the way is root's own, so that nobody else decides where it leads: what another user has closed is that user's to
- * open.
+ * Determines how the reader reaches an origin. If the reader cannot enter a directory on the path, the daemon opens it
+ * only if root owns the whole path, so that nobody else controls where it leads. A directory that another user closed
+ * is left for that user to open.
  */
 export async function wayTo(git: Git, origin: string, signal: AbortSignal): Promise<Outcome<Way>> {
   const { account, owners } = git.reader;
-  // Node knows no owners on Windows; git does.
+  // Node reports no file owners on Windows, so leave that check to git.
   const found = transportOf(origin) === 'file' && !ON_WINDOWS ? await repositoryAt(origin, owners) : null;
-  // What is not there, or cannot be looked at, is git's to judge.
+  // If the repository is missing or cannot be inspected, let git report the error.
   if (found === null) return ok(PLAIN);
   const { repository, entered, trusted } = found;
   const closed = account === null ? null : await firstClosedOf(git, entered, account, signal);
@@ -32,7 +32,7 @@ export async function wayTo(git: Git, origin: string, signal: AbortSignal): Prom
   if (closed === repository) {
     return (await unreadableIn(repository, origin, account)) ?? closedTo(account, closed, origin, false);
   }
-  // One place can be shown. What keeps its data elsewhere is more than one.
+  // Only one directory can be exposed, and a repository whose data is elsewhere needs several.
   if (entered.length > 1 || !(await isRootsOwn(repository))) return closedTo(account, closed, origin, false);
   const opening = { closed, shown: repository, writable: false };
   return git.opens ? ok({ trusted, repository, opening }) : closedTo(account, closed, origin, true);
@@ -61,15 +61,15 @@ export async function firstClosed(
   const real = await realpath(directory);
   for (const at of new Set([...wayDown(directory), ...wayDown(real)])) {
     if (!(await isClosed(at, { ...account, stateGid: null }))) continue;
-    // A list of access rights can say more than the modes do: the reader itself tries.
+    // An ACL can grant more than the modes do, so test as the reader.
     if (!(await enters(git, at, signal))) return at;
   }
   return null;
 }
 
 /**
- * What a list of access rights keeps from the reader where the modes do not, as the reader itself finds it: a directory
- * on the way into a repository, or a part of it.
+ * Finds what an ACL denies the reader although the modes allow it, by testing as the reader: a directory on the path to
+ * a repository, or a part of the repository.
  */
 export async function firstShut(
   git: Git,
@@ -100,7 +100,7 @@ async function opens(git: Git, file: string, signal: AbortSignal): Promise<boole
   return exit === 0;
 }
 
-/** Whether nobody but root decides what is found under this path. */
+/** Whether only root controls what this path resolves to. */
 export async function isRootsOwn(path: string): Promise<boolean> {
   if ((await realpath(path)) !== path) return false;
   for (const at of wayDown(dirname(path))) {

@@ -10,7 +10,7 @@ import { RegistryFault } from './fault.ts';
 /** GHCR takes no chunk above 4 MiB. */
 const CHUNK_BYTES = 4_000_000;
 
-/** Goes on where `FILE.part` ends, and digests the bytes while it writes them. */
+/** Resumes the download at the end of `FILE.part`, and hashes the bytes while writing them. */
 export async function download({ ask, expect, repository }: RegistryConnection, { blob, file, at }: BlobTransfer) {
   const part = `${file}.part`;
   await using handle = await open(part, 'a+', 0o600);
@@ -31,7 +31,7 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
     );
     // A registry may ignore the range.
     if (answer.statusCode !== 206) {
-      // By name: Windows truncates nothing through a handle that appends.
+      // Truncate by name, because Windows cannot truncate through an append handle.
       await truncate(part);
       [hash, bytes] = [createHash('sha256'), 0];
     }
@@ -40,7 +40,7 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
       if (bytes > blob.size) break;
       hash.update(chunk);
       await handle.appendFile(chunk).catch(async (error: unknown) => {
-        // What has filled the disk must not keep it full.
+        // Delete the partial file, so that it does not keep the disk full.
         await rm(part);
         throw error;
       });
@@ -58,7 +58,7 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
   await rename(part, file);
 }
 
-/** Where an upload goes on, and how many bytes the registry has. `0-0` is also what it says of none. */
+/** The URL at which an upload continues, and how many bytes the registry has. Registries also report `0-0` for none. */
 function positionOf(answer: IncomingMessage, before?: string): { readonly url: string; readonly bytes: number } {
   answer.resume();
   const { location = before, range = '' } = answer.headers;
@@ -68,7 +68,7 @@ function positionOf(answer: IncomingMessage, before?: string): { readonly url: s
   return { url: new URL(location, answer.url).href, bytes: last === 0 ? 0 : last + 1 };
 }
 
-/** Sends in chunks. A file beside the blob keeps the upload's URL, so that even another daemon can go on. */
+/** Uploads in chunks. A file beside the blob stores the upload's URL, so that even another daemon can resume. */
 export async function upload(
   { ask, expect, repository, signal }: RegistryConnection,
   { blob, file, at }: BlobTransfer,
@@ -114,7 +114,7 @@ export async function upload(
   }
   const last = `${now.url}${now.url.includes('?') ? '&' : '?'}digest=${blob.digest}`;
   const closed = await ask(last, piece('PUT', now.bytes, blob.size));
-  // Without the registry's own verdict the chunks may still be there.
+  // After a transient error, keep the upload's URL, because the registry may still have the chunks.
   if (!isPassing(closed)) await rm(note, { force: true });
   (await expect(closed, blob.digest, 201)).resume();
   at(blob.size, blob.size - now.bytes);

@@ -22,7 +22,7 @@ const errorAnswer = z.object({ errors: z.array(z.object({ code: z.string(), mess
 export interface RegistryRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT';
   readonly headers?: Readonly<Record<string, string | number>>;
-  /** Made anew for each attempt. */
+  /** Creates a new stream for each attempt. */
   readonly body?: () => Readable;
 }
 
@@ -55,7 +55,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     }
     const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8').catch(unreadable)];
     const all = { 'user-agent': 'idunn', ...headers, ...(login !== null && { authorization: login }) };
-    // Some registries forget an upload whose chunk breaks off, so a chunk is finished even if the work is withdrawn.
+    // Some registries discard an upload when a chunk is interrupted, so finish the chunk even after an abort.
     const options = {
       method,
       headers: all,
@@ -72,7 +72,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     });
   }
 
-  /** Answers a challenge: by the login itself, or by a token that its realm gives for it. */
+  /** Answers an authentication challenge, with the login itself or with a token that the realm issues for it. */
   async function logIn(challenge: string): Promise<string | null> {
     const login = await loginFor(
       `${host}/${name}`,
@@ -93,7 +93,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     throw new RegistryFault('registry-denied', `${realm.host} gave no token for ${repository} ${described}.`);
   }
 
-  /** `path` is relative to the repository, or a Location of the registry's. The answer's `url` is its own. */
+  /** `path` is relative to the repository, or a Location from the registry. The response's `url` is the final URL. */
   async function ask(path: string, request: RegistryRequest): Promise<IncomingMessage> {
     let url = new URL(path, base);
     for (let redirects = 0, isLoggedIn = false; redirects <= REDIRECTS; ) {
@@ -121,7 +121,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     throw new RegistryFault('registry-unusable', `${host} redirects more than ${REDIRECTS} times.`);
   }
 
-  /** No URL is told: that of a redirect may be a credential itself. */
+  /** Errors include no URL, because a redirect's URL may itself be a credential. */
   async function expect(answer: IncomingMessage, what: string, ...wanted: number[]): Promise<IncomingMessage> {
     const { statusCode: status = 0 } = answer;
     if (wanted.includes(status)) return answer;
@@ -154,7 +154,7 @@ export async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** What a network threw, as a fault. One of this machine's disk is thrown on. */
+/** Converts a network error into a `RegistryFault`. Rethrows local disk errors. */
 export function faultOf(error: unknown, repository: string): RegistryFault {
   if (error instanceof RegistryFault) return error;
   if (isErrno(error, 'ENOSPC', 'EDQUOT', 'EIO', 'EROFS') || (error instanceof Error && 'path' in error)) throw error;

@@ -18,17 +18,20 @@ export const apiHost = (name: string): string =>
 export interface RegistryLogin {
   /** The value of an Authorization header; `null`: there is no login. */
   readonly basic: string | null;
-  /** For a refusal. It holds no secret (F30). */
+  /** A description for refusals. It contains no secret (F30). */
   readonly described: string;
 }
 
-/** What a key of `auths` is for. Podman's may name a namespace or a repository; the path of Docker's means nothing. */
+/**
+ * The scope of a key in `auths`. Podman's keys may name a namespace or a repository. The path in Docker's keys has no
+ * meaning.
+ */
 const scopeOf = (key: string): string =>
   apiHost(key) + (/^https?:|\/v[12]\/$/.test(key) ? '' : key.replace(/^[^/]*|\/+$/g, ''));
 
 /**
- * The login for a repository from a file in the format of Docker's config.json. The most specific key counts, as in
- * containers-auth.json(5). Only a file that was named must exist.
+ * The login for a repository, from a file in the format of Docker's config.json. The most specific key wins, as in
+ * containers-auth.json(5). The file must exist only if it was named explicitly.
  */
 export async function loginFor(repository: string, file: string, isNamed: boolean): Promise<RegistryLogin> {
   const bytes = await readFile(file).catch((error: unknown) => {

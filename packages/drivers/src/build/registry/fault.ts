@@ -1,6 +1,6 @@
 import type { Code } from '@idunn/kernel';
 
-/** Ends a call of the port, which answers it as a refusal. Only `registry-unreachable` is tried again. */
+/** Aborts a call of the port, which returns it as a refusal. Only `registry-unreachable` is retried. */
 export class RegistryFault extends Error {
   readonly code: Code;
   constructor(code: Code, reason: string) {

@@ -4,7 +4,7 @@ import { download, upload } from './blobs.ts';
 import { connect, faultOf, type RegistryAccess } from './connection.ts';
 import { getManifest, listReferrers, putManifest } from './manifests.ts';
 
-/** Before each further attempt. A transfer that gets further than before begins the list again. */
+/** Delays before retries. A transfer that makes new progress restarts the list. */
 const WAITS_MS = [250, 500, 1_000, 2_000];
 
 /** A client of the OCI distribution specification 1.1, for one repository. */

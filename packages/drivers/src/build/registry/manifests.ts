@@ -6,9 +6,9 @@ import { bodyOf, type RegistryConnection } from './connection.ts';
 import { RegistryFault } from './fault.ts';
 
 const OCI_INDEX = 'application/vnd.oci.image.index.v1+json';
-/** With Docker's types a registry gives an image as it is, so that the refusal can say what it is. */
+/** Accepting Docker's type makes a registry return an image unchanged, so that the refusal can say what it is. */
 const accept = [OCI_MANIFEST, OCI_INDEX, 'application/vnd.docker.distribution.manifest.v2+json'].join(', ');
-/** Loose, because what others have listed is written back whole. */
+/** Keeps unknown fields, because other clients' entries are written back unchanged. */
 const index = z.looseObject({ manifests: z.array(z.looseObject({ digest: z.string() })).nullable() });
 
 export async function getManifest({ ask, expect, repository }: RegistryConnection, reference: string) {
@@ -29,7 +29,7 @@ async function readIndex({ ask, expect }: RegistryConnection, path: string, ...a
   return { kind: 'index', entries: read.manifests ?? [], next: next ? new URL(next, answer.url).href : null };
 }
 
-/** What the referrers API lists; nothing where there is none. Artifactory says so with 406. */
+/** The entries from the referrers API, or none if the registry lacks that API. Artifactory signals that with 406. */
 async function readListed(connection: RegistryConnection, subject: Digest) {
   let page = await readIndex(connection, `referrers/${subject}`, 400, 404, 405, 406);
   const entries = [...page.entries];
@@ -45,7 +45,10 @@ async function readListed(connection: RegistryConnection, subject: Digest) {
 
 /** The tag under which clients keep the referrers for a registry without that API. */
 const tagOf = (subject: Digest): string => subject.replace(':', '-');
-/** GitLab answers that tag with the subject's own manifest. Idunn keeps the referrers under this one there. */
+/**
+ * GitLab answers the standard tag with the subject's own manifest. So on GitLab, Idunn keeps the referrers under this
+ * tag.
+ */
 const spareTagOf = (subject: Digest): string => `${tagOf(subject)}.referrers`;
 const readTag = (connection: RegistryConnection, tag: string) => readIndex(connection, `manifests/${tag}`, 404);
 

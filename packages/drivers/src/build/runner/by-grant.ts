@@ -1,15 +1,15 @@
 import type { BubblewrapGrant, ContainerGrant, DockerfileGrant, HostNativeGrant, RunnerPort } from '@idunn/release';
 import type { RunnerOf } from './runner.ts';
 
-/** The runner port over one runner for each kind of grant. A bench that binds no container may leave that one out. */
+/** Combines one runner per kind of grant into the runner port. A setup that binds no container may omit that runner. */
 export function createRunner(
   hostNative: RunnerOf<HostNativeGrant>,
   bubblewrap: RunnerOf<BubblewrapGrant>,
   container?: RunnerOf<ContainerGrant | DockerfileGrant>,
 ): RunnerPort {
   return {
-    // The plan of a stage that is left behind is not known any more. A sandbox's runner also ends what a step on the
-    // host left: both know a step by the same mark.
+    // A leftover stage's plan is unknown, so ask all runners. The sandbox runner also ends leftovers of host steps,
+    // because both use the same mark.
     async endAll(stage) {
       await container?.endAll(stage);
       await bubblewrap.endAll(stage);

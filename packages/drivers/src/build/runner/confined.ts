@@ -10,7 +10,7 @@ import { stepEnvironment } from './environment.ts';
 /** The forwarder and its threads. */
 const FORWARDER_PROCESSES = 22;
 
-/** The runner's `own` processes, and with a network the forwarder's, are no part of a step's limit. */
+/** Raises a step's process limit by the runner's `own` processes and, with a network, the forwarder's. */
 export function limitsBeside(own: number, { limits, network }: ConfinedGrant): StepLimits {
   const added = own + (network === null ? 0 : FORWARDER_PROCESSES);
   return { ...limits, processes: limits.processes === null ? null : limits.processes + added };
@@ -21,7 +21,7 @@ export const environmentInside = ({ grant, request }: StepContext<ConfinedGrant>
   ...(grant.network === null ? {} : EGRESS_ENVIRONMENT),
 });
 
-/** Under root: gives the user of the steps its places, and lets it read the inputs. */
+/** For a root daemon: makes the steps' user the owner of its directories, and lets it read the inputs. */
 export async function giveStage({ tree, paths }: StepContext<ConfinedGrant>): Promise<void> {
   for (const part of [tree, paths.home, paths.temporary]) await giveToSteps(part);
   await showToSteps(paths.inputs);

@@ -8,14 +8,14 @@ export interface StepContext<Grant extends RunnerGrant> {
   readonly request: RunRequest;
   readonly grant: Grant;
   readonly paths: StagePaths;
-  /** The file behind the step's program name. */
+  /** The file that the step's program name resolves to. */
   readonly program: string;
   /** The real path of the working directory, inside the real `tree`. */
   readonly directory: string;
   readonly tree: string;
-  /** Withdraws the step. */
+  /** Aborts the step. */
   readonly signal: AbortSignal;
-  /** A line for people, beside the step's own output. */
+  /** Writes a message for the user alongside the step's own output. */
   readonly line: (text: string) => void;
 }
 
@@ -25,7 +25,7 @@ export interface StartedStep {
   readonly exit: Promise<Ended>;
   /** Ends everything of the step. Safe to repeat. */
   kill(): void;
-  /** After the child's exit: resolves when nobody of the step is left, with what is known beside the exit. */
+  /** Call after the child's exit. Resolves when no process of the step is left, with further details of the run. */
   cleared(): Promise<Aftermath>;
 }
 
@@ -33,15 +33,15 @@ export interface Aftermath {
   readonly contacted: readonly string[];
   readonly images?: readonly string[];
   readonly note: string | null;
-  /** A process of the step was still there when the wait for its end was over. */
+  /** True if a process of the step was still alive when the wait timed out. */
   readonly stuck: boolean;
-  /** What the exit means where the child only carries it on. */
+  /** Interprets the exit status, for a child that only passes on the program's status. */
   readonly ended: (exit: Ended) => Ended;
 }
 
-/** How one kind of runner brings a step to life; all else about a step is the same for every kind. */
+/** How one kind of runner starts a step. Everything else about a step is the same for all kinds. */
 export interface Confinement<Grant extends RunnerGrant> {
-  /** Starts it, or leaves nothing behind. */
+  /** Starts the step. Leaves nothing behind on failure. */
   start(context: StepContext<Grant>): Promise<Outcome<StartedStep>>;
 }
 

@@ -1,8 +1,8 @@
 import type { RunnerGrant, RunRequest, StageId, StagePaths } from '@idunn/release';
 
 /**
- * By this line of its environment a process of a step is known again, also when it left its process group; without a
- * request it begins the line of every process that was started in the stage.
+ * The environment entry that identifies a step's processes, even after they leave the process group. Without
+ * `requestId`, it is the prefix that matches every process started in the stage.
  */
 export const stepMark = (stage: StageId, requestId = ''): string => `IDUNN_STEP=${stepRun(stage, requestId)}`;
 

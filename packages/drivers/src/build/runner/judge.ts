@@ -6,7 +6,7 @@ export type KillReason = 'timed-out' | 'too-much-output' | 'withdrawn';
 export interface Ended {
   readonly code: number | null;
   readonly by: NodeJS.Signals | null;
-  /** The program could not be started, in words. */
+  /** Why the program could not be started. */
   readonly error: string | null;
 }
 
@@ -14,15 +14,15 @@ export interface Finished extends Ended {
   readonly step: PlannedStep;
   readonly report: RunReport;
   readonly verdict: KillReason | null;
-  /** What the runner knows beside the exit, as a sentence: a limit that was reached. */
+  /** A sentence with further details from the runner, such as a limit that was reached. */
   readonly note: string | null;
-  /** A process of the step may still live: nothing that it left can be sealed. */
+  /** True if a process of the step may still be alive. The step's output must not be sealed then. */
   readonly stuck: boolean;
   readonly log: string;
   readonly lastLines: readonly string[];
 }
 
-/** What the end of a step means. Pure; a failure carries its last lines (F7). */
+/** Converts a step's end into an outcome. Pure. A failure includes the last lines of output (F7). */
 export function judge({
   step,
   report,

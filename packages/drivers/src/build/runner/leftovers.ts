@@ -4,14 +4,14 @@ import { processIds, readStat } from '../../system/linux/proc.ts';
 const ROUNDS_LIMIT = 50;
 
 /**
- * Ends every process whose environment still has a line that begins with `mark`, also one that left the process group.
- * The mark is read again immediately before each signal, so a recycled number is never taken for a process of the step
- * (F12). A process that scrubbed its own environment and left the group is not found; only a confining runner can
- * promise more. Processes that started before `sinceTicks` are not read.
+ * Kills every process with an environment entry that starts with `mark`, even if it left the process group. The mark is
+ * read immediately before each signal, so a reused pid is never mistaken for a step's process (F12). A process that
+ * cleared its environment and left the group is not found, and only a confining runner can guarantee more. Processes
+ * that started before `sinceTicks` are skipped.
  */
 export async function endLeftovers(mark: string, sinceTicks = 0n): Promise<void> {
   const line = Buffer.from(`\0${mark}`);
-  // A process may fork while it is looked for: repeat until a round finds nobody.
+  // A process may fork during the scan, so repeat until a round finds none.
   for (let round = 0; round < ROUNDS_LIMIT; round++) {
     const found = await Promise.all(
       startedSince(sinceTicks).map(async (pid) => (await carries(pid, line)) && kill(pid)),

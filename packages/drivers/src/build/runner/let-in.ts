@@ -11,15 +11,15 @@ import { type Opening, openingWords } from '../git/opening.ts';
 import type { StepContext } from './confinement.ts';
 import type { StepUser } from './step-user.ts';
 
-/** How long one look of the step's user may take, in milliseconds. */
+/** Timeout for one access check as the step's user, in milliseconds. */
 const LOOK_MS = 10_000;
 
 type RunContext = StepContext<HostNativeGrant>;
 
 /**
- * Gives the stage's places to the user of the steps, and finds its way to them and to the admitted programs. Answers
- * words before argv: none where the user gets there by itself, else a mount namespace in which what lies on the way and
- * is closed, such as /root, holds nothing but what the binding names.
+ * Makes the steps' user the owner of the stage's directories, and ensures that it can reach them and the allowed
+ * programs. Returns a command prefix, which is empty if the user can already reach them. Otherwise the prefix creates a
+ * mount namespace in which closed parents, such as /root, contain only what the binding names.
  */
 export async function letIn(
   { paths, tree, grant, program, request }: RunContext,
@@ -35,7 +35,7 @@ export async function letIn(
   const own = await openingOf(paths.root, user);
   const named = [...programs, ...searched];
   const real = await Promise.all(named.map((path) => realpath(path).catch(() => null)));
-  // By the name that is used, and where links lead; what is not there is the step's to find out.
+  // Expose both the given path and its symlink target. A missing path is left for the step to report.
   const shown = named.flatMap((path, index) => {
     const at = real[index] ?? null;
     return at === null ? [] : [path, at];
@@ -45,7 +45,7 @@ export async function letIn(
   const openings = [stage, ...others].filter((opening) => opening !== null);
   if (openings.length === 0) return ok([]);
   const needed = [tree, program];
-  // A list of access rights can say more than the modes do: the user itself tries.
+  // An ACL can grant more than the modes do, so test as the user.
   const plain = userWords({ ...user, stateGid: null });
   const barred = await firstBarred(plain, [...needed, ...named]);
   if (barred === null) return ok([]);
@@ -61,7 +61,7 @@ function closed(step: string, { uid }: StepUser, path: string): Outcome<never> {
   return refused(refusal('step-not-started', reason, { remedy }));
 }
 
-/** The entry below the last closed directory on the way to a path; `null` where none is closed. */
+/** The opening that exposes the entry below the last closed directory on a path. `null` if none is closed. */
 async function openingOf(path: string, user: StepUser): Promise<Opening | null> {
   const barring: string[] = [];
   for (let at = dirname(path); at !== '/'; at = dirname(at)) {
@@ -72,7 +72,7 @@ async function openingOf(path: string, user: StepUser): Promise<Opening | null> 
   return { closed: first, shown: join(last, relative(last, path).split(sep)[0] ?? ''), writable: false };
 }
 
-/** One for each place; what holds another comes first. */
+/** One opening per path, with parents before their children. */
 function widest(openings: readonly Opening[]): readonly Opening[] {
   const byPlace = new Map<string, Opening>();
   for (const opening of openings) if (!byPlace.has(opening.shown)) byPlace.set(opening.shown, opening);
@@ -82,7 +82,7 @@ function widest(openings: readonly Opening[]): readonly Opening[] {
 async function firstBarred(words: readonly string[], paths: readonly string[]): Promise<string | null> {
   const [file = '', ...rest] = words;
   for (const path of new Set(paths)) {
-    // What is not there is the step's to find out.
+    // A missing path is left for the step to report.
     if ((await stat(path).catch(() => null)) === null) continue;
     const look = promisify(execFile)(file, [...rest, '/usr/bin/test', '-x', path], { env: {}, timeout: LOOK_MS });
     const enters = await look.then(

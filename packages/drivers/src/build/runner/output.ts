@@ -8,8 +8,8 @@ const LINE_LIMIT_CHARACTERS = 2_000;
 type Stream = 'stdout' | 'stderr';
 
 /**
- * The last lines of a step's output, in the order in which they came. Each stream has a share of its own, so that a
- * talkative one never drives out what the other said last.
+ * The last lines of a step's output, in arrival order. Each stream has its own quota, so that a noisy one never
+ * displaces the other's last lines.
  */
 export class LastLines {
   readonly #line: (text: string) => void;
@@ -66,7 +66,7 @@ class Lines {
   }
 }
 
-/** Takes both streams of a step: the file up to the limit, the last lines always. */
+/** Collects both streams of a step. Writes the log file up to the limit, and always keeps the last lines. */
 export class StepOutput {
   readonly #file: FileHandle;
   readonly #last: LastLines;

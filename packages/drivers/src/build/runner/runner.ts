@@ -12,9 +12,14 @@ import { runStep, type StepSurroundings } from './step.ts';
 import { stepUser } from './step-user.ts';
 
 export interface HostRunnerOptions extends StepSurroundings {
-  /** Opens to steps what is closed to everybody but root; by default looked for in the usual places. */
+  /**
+   * Gives steps access through directories that only root can enter. By default it is searched for in the usual places.
+   */
   readonly bubblewrap?: Bubblewrap;
-  /** `null`: Idunn's own, even root, as a proof needs to show what protects. By default root's steps have another. */
+  /**
+   * `null`: run steps as Idunn's own user, even root, which a proof needs to show what the protection does. By default,
+   * a root daemon's steps run as another user.
+   */
   readonly user?: null;
 }
 
@@ -28,8 +33,8 @@ export interface RunnerOf<Grant> extends Pick<RunnerPort, 'endAll'> {
 }
 
 /**
- * Runs steps on this machine as Idunn's own user, or where that is root as one without rights: by argv, with a clean
- * environment and limits on time and output. It does not confine a hostile build; that is for runners that can.
+ * Runs steps on this machine as Idunn's own user, or as an unprivileged user if Idunn is root. Steps start by argv,
+ * with a clean environment and limits on time and output. This runner does not confine a hostile build.
  */
 export function createHostRunner(options: HostRunnerOptions): RunnerOf<HostNativeGrant> {
   const onHost = hosted(
@@ -50,7 +55,7 @@ const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<Ho
     const way = user === null ? ok([]) : await letIn(context, user, pathOf(bubblewrap));
     if (!way.ok) return way;
     const [opener, ...opening] = way.value;
-    // Node gives up every further group of root's with a user and a group.
+    // Setting a user and a group also makes Node drop root's supplementary groups.
     const as = opener === undefined ? { argv0: name, ...user } : {};
     const child = withNothing((nothing) =>
       spawn(opener ?? program, opener === undefined ? words : [...opening, program, ...words], {
@@ -67,7 +72,7 @@ const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<Ho
       child,
       exit: exitOf(child),
       kill() {
-        // Only before the leader was reaped does its number surely name its group (F12).
+        // The leader's pid reliably identifies its process group only until the leader is reaped (F12).
         if (child.exitCode === null && child.signalCode === null) killGroup(child);
       },
       async cleared() {

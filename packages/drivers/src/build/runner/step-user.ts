@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import type { Evidence } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
 
-/** Whom steps run as, by number. */
+/** The numeric user and group that steps run as. */
 export interface StepUser {
   readonly uid: number;
   readonly gid: number;
@@ -10,13 +10,15 @@ export interface StepUser {
 
 /** The account that an operator can make for steps. */
 const ACCOUNT = 'idunn-steps';
-/** Without it: a number that distributions give to nobody, so not the one that reads repositories either. */
+/**
+ * The fallback without that account. Distributions leave this id unassigned, so it also differs from the Git reader's.
+ */
 const NOBODY_ELSE: StepUser = { uid: 65_533, gid: 65_533 };
 
-/** A look-up starts a program, so it is kept until the machine's accounts change. */
+/** A lookup spawns a program, so the result is cached until the machine's accounts change. */
 let last: { readonly changedMs: number; readonly found: Evidence<StepUser> } | null = null;
 
-/** I11: what a repository asks for never runs as root. `null`: Idunn's own user, which is not root. */
+/** I11: a repository's commands never run as root. Returns `null` if Idunn's own user is not root, and can be used. */
 export async function stepUser(): Promise<StepUser | null> {
   if (process.geteuid?.() !== 0) return null;
   const changedMs = statSync('/etc/passwd', { throwIfNoEntry: false })?.ctimeMs ?? 0;

@@ -28,7 +28,7 @@ export async function runStep<Grant extends RunnerGrant>(
   const { stages, clock, timers } = surroundings;
   const { step, grant } = request;
   const [name] = step.argv;
-  // I11: only a name that the binding admits becomes a program.
+  // I11: only a program name that the binding allows is resolved.
   const admitted = Object.hasOwn(grant.allowedPrograms, name) ? grant.allowedPrograms[name] : undefined;
   const program = grant.kind === 'dockerfile' ? step.dockerfile?.file : admitted;
   if (program === undefined) {
@@ -73,7 +73,7 @@ export async function runStep<Grant extends RunnerGrant>(
     ]);
     const exited = await exit;
     const durationMs = clock.monotonicMs() - startedMs;
-    // Whatever the step left behind ends with it, and with it the last writer of the pipes.
+    // Kill the step's remaining processes, which also closes the last writer of the pipes.
     const { contacted, images, note, stuck, ended } = await started.value.cleared();
     await untilQuiet(drained, child, timers);
     const lastLines = await output.close();
@@ -100,7 +100,8 @@ async function drain(from: Readable | null, redactor: Redactor, add: StepChunk, 
 const QUIET_MS = 2_000;
 
 /**
- * A process that hid from the step's mark may hold the pipes for ever; its output is not waited for longer than this.
+ * Waits at most `QUIET_MS` for the output, because a process that evaded the step's mark may hold the pipes open
+ * forever.
  */
 async function untilQuiet(drained: Promise<unknown>, child: StartedStep['child'], timers: Timers): Promise<void> {
   const cancel = timers.after(QUIET_MS, () => {

@@ -14,7 +14,10 @@ const MAY_ASSIGN = 0x101;
 const [END_LOOKS, END_LOOK_MS] = [500, 20];
 const NOT_STARTED = 127;
 
-/** Node cannot start a process inside a job. So this one waits for its orders, which come once it is in the job. */
+/**
+ * Node cannot start a process inside a job object. So this starter waits for its orders, which are sent once it is in
+ * the job.
+ */
 const STARTER = `
 let orders = '';
 process.stdin.setEncoding('utf8').on('data', (text) => (orders += text)).on('end', () => {
@@ -26,7 +29,7 @@ process.stdin.setEncoding('utf8').on('data', (text) => (orders += text)).on('end
 
 /**
  * Runs steps as the agent's own user, without a sandbox. Each step has a job object that none of its processes can
- * leave. Windows ends a job with the agent, so no stage has leftovers of an earlier one.
+ * leave. Windows ends the job when the agent exits, so no stage has leftovers from an earlier agent.
  */
 export function createWindowsRunner(surroundings: StepSurroundings): RunnerPort {
   const confinement = inJob(surroundings.timers);
@@ -56,7 +59,7 @@ const inJob = (timers: Timers): Confinement<RunnerGrant> => ({
       kernel32().CloseHandle(job);
       return notStarted(step.id, fault);
     }
-    // A starter that has ended says why by its exit.
+    // Ignore write errors, because the exit status of a dead starter gives the cause.
     child.stdin
       .on('error', () => {})
       .end(JSON.stringify({ ...command, cwd: context.directory, env: environmentOf(context) }));
@@ -76,7 +79,7 @@ const inJob = (timers: Timers): Confinement<RunnerGrant> => ({
   },
 });
 
-/** What kept the process from the job; `null` when it is in it. */
+/** Assigns the process to the job. Returns the error, or `null` on success. */
 function assign(job: number, pid: number): string | null {
   const starter = kernel32().OpenProcess(MAY_ASSIGN, 0, pid);
   if (starter === 0) return windowsError('OpenProcess').message;

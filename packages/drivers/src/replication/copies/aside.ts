@@ -14,13 +14,13 @@ import type { CopiesOptions } from './options.ts';
 import { type CopiedStore, directoryOf, type StorePlaces } from './places.ts';
 import type { StoreCopier } from './store-copier.ts';
 
-/** Data that has left a service's place. */
+/** Data that was moved out of a service's state root. */
 interface Aside extends Kept {
   readonly id: string;
   readonly atMs: number;
   readonly stores: readonly CopiedStore[];
   readonly released: Copy | null;
-  /** What is still to be moved, from which root. */
+  /** The paths that remain to be moved, and their root. */
   readonly moving: { readonly root: string; readonly paths: readonly string[] } | null;
   /** `unproven`: to be compared with `released`. `equal`: deleted after some days. `waste`: deleted now. */
   readonly state: 'unproven' | 'equal' | 'kept' | 'waste';
@@ -59,7 +59,7 @@ export class Asides {
       .map(({ service, stamp, path, lastWriteMs }) => ({ service, stamp, path, lastWriteMs }));
   }
 
-  /** `stamp` is for data without a mark. `waste` is what an install left half done. */
+  /** `stamp` is used if the data has no mark. `waste` means the leftovers of an unfinished install. */
   async put(places: StorePlaces, what: Copy | 'unknown' | 'waste', stamp: number): Promise<void> {
     const { service, root, stores } = places;
     const paths = pathsIn(places);
@@ -82,7 +82,7 @@ export class Asides {
     void this.#sweep();
   }
 
-  /** Comes before anything looks at the service's place, which may hold half of the data after a death. */
+  /** Must run before anything reads the service's state root, which may hold only part of the data after a crash. */
   async finishMoving(service: string): Promise<void> {
     for (const aside of this.#all.values()) {
       if (aside.service !== service || aside.moving === null) continue;
@@ -102,7 +102,7 @@ export class Asides {
     }
   }
 
-  /** Answers when what is due has been proven or deleted. What fails is tried again in the next sweep. */
+  /** Resolves when all due data has been verified or deleted. Failures are retried in the next sweep. */
   #sweep(): Promise<void> {
     return this.#turns.take('', async () => {
       for (const { id } of this.#all.values()) await this.#turns.take(id, () => this.#tend(id)).catch(() => {});

@@ -1,7 +1,7 @@
 import { type Code, type Evidence, type Outcome, ok, type Refusal, refusal, refused, unknown } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
 
-/** Carries a refusal out of work of many steps. */
+/** An exception that carries a refusal out of multi-step work. */
 class Refused extends Error {
   readonly refusal: Refusal;
 
@@ -11,7 +11,7 @@ class Refused extends Error {
   }
 }
 
-/** The value, for work inside `attempt` or `look`, which a refusal ends. */
+/** Unwraps an outcome inside `attempt` or `look`. A refusal aborts the work. */
 export function must<T>(outcome: Outcome<T>): T {
   if (!outcome.ok) throw new Refused(outcome.refusal);
   return outcome.value;
@@ -19,7 +19,7 @@ export function must<T>(outcome: Outcome<T>): T {
 
 export const sentence = (what: string, because: string): string => `${what}: ${because.replace(/\.$/, '')}.`;
 
-/** Whatever the disk, the bucket or another process does to `work` becomes a refusal. */
+/** Converts any error from `work`, such as a disk, bucket or process failure, into a refusal. */
 export async function attempt<T>(code: Code, what: string, work: () => Promise<T>): Promise<Outcome<T>> {
   try {
     return ok(await work());
@@ -31,7 +31,7 @@ export async function attempt<T>(code: Code, what: string, work: () => Promise<T
 export const look = <T>(work: () => Promise<Evidence<T>>): Promise<Evidence<T>> =>
   work().catch((error: unknown) => unknown(messageOf(error)));
 
-/** Waits for all before it throws, so that nothing is still at work when a call has answered. */
+/** Like `Promise.all`, but waits for every promise before it throws, so that no work outlives the call. */
 export async function all<T>(work: readonly Promise<T>[]): Promise<readonly T[]> {
   await Promise.allSettled(work);
   return Promise.all(work);

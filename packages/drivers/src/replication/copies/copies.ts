@@ -17,7 +17,10 @@ const positionIn = (copy: Copy | null, { id }: CopiedStore): StorePosition | nul
   return copy === null || position === undefined ? null : { stamp: copy.stamp, position };
 };
 
-/** The port `Copies`: the stores of a service, each by the copier of its kind, and the mark that they share. */
+/**
+ * Implements the `Copies` port. Copies each store of a service with the copier for its kind, and manages the mark that
+ * the stores share.
+ */
 export function createCopies(options: CopiesOptions): CopiesDriver {
   const { clock, timers, files } = options;
   const turns = new Turns();
@@ -28,7 +31,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
   const changed = (service: string): void => {
     for (const tell of listeners) tell(service);
   };
-  // Reading the mark gives it to a database that is new.
+  // Reading the mark also writes it into a new database.
   const databases = new DatabaseCopier(options, (service) => void driver.mark(service));
   const copierOf = ({ kind }: CopiedStore): StoreCopier => (kind === 'sqlite' ? databases : files);
   const asides = new Asides(options, copierOf, changed);
@@ -48,7 +51,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
   ): Promise<Outcome<T>> => attempt(code, `The data of ${service} ${what}`, () => inTurn(service, act));
   const halt = (stores: readonly CopiedStore[]): Promise<unknown> =>
     all(stores.map(async (store) => must(await copierOf(store).halt(store))));
-  /** Those that were sent or followed and are not among `stores`, as after a deployment. */
+  /** The stores that were sent or followed but are no longer in `stores`, e.g. after a deployment. */
   const formerOf = (service: string, stores: readonly CopiedStore[]): readonly CopiedStore[] =>
     [...(sent.get(service)?.stores ?? []), ...(followed.get(service)?.stores ?? [])].filter(
       (old) =>
@@ -114,7 +117,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
         await writeMark(places, databases, mark);
         const untilMs = clock.wallMs();
         const flushes = places.stores.map(async (store) => {
-          // A little earlier than the whole, so that the refusal can say why.
+          // Time out slightly before the overall deadline, so that the refusal can give the cause.
           return [store.id, must(await copierOf(store).finish(store, mark.stamp, leftMs() * 0.95))] as const;
         });
         const positions = Object.fromEntries(await all(flushes));
@@ -131,7 +134,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
     halt: (service) =>
       attempt('copy-failed', `The data of ${service} is still copied`, () =>
         turns.take(service, async () => {
-          // A service whose package is not known any more may still have copiers.
+          // A service whose package is no longer known may still have copiers.
           await haltAll(service, (await placesOf(options, service).catch(() => null))?.stores ?? []);
           return 'halted' as const;
         }),

@@ -22,10 +22,13 @@ interface Brought extends Fetched {
   readonly position: number;
 }
 
-/** While it is there and no mark is, the service's place holds only what an install has put there. */
+/** While this note exists and no mark does, the state root contains only what an install put there. */
 export const placingNoteOf = ({ directory }: StorePlaces): string => join(directory, 'placing.json');
 
-/** Puts the source into the service's place. The mark comes last, so data that is half in place never counts (R7). */
+/**
+ * Installs the source data in the service's state root. The mark is written last, so a partial install never counts
+ * (R7).
+ */
 export async function install(deps: InstallDeps, places: StorePlaces, request: InstallRequest): Promise<Installed> {
   const { databases, asides } = deps;
   const { stamp, copy, marker } = request;
@@ -48,7 +51,7 @@ export async function install(deps: InstallDeps, places: StorePlaces, request: I
   await writeNote(placingNoteOf(places), { stamp });
   if (places.root !== null) await makePrivate(places.root);
   for (const { store, path, bytes, position } of brought) {
-    // The program had not made it yet.
+    // The program had not created this database yet.
     if (store.kind === 'sqlite' && bytes === 0) continue;
     await move({ root: dirname(path), path: basename(path) }, store);
     if (store.kind === 'sqlite') await databases.adopt(store, { stamp: copy?.stamp ?? stamp, position });
@@ -58,7 +61,7 @@ export async function install(deps: InstallDeps, places: StorePlaces, request: I
   return { mark, bytes: brought.reduce((sum, { bytes }) => sum + bytes, 0), fetched: true };
 }
 
-/** A store that the copy does not name is one that a later release has added. */
+/** A store that the copy lacks was added by a later release. */
 function bring({ copierOf }: InstallDeps, { stores }: StorePlaces, copy: Copy): Promise<readonly Brought[]> {
   const unknown = Object.keys(copy.positions).filter((id) => !stores.some((store) => store.id === id));
   if (unknown.length > 0) throw new Error(`the copy holds ${unknown.join(', ')}, which the package does not name`);
@@ -71,7 +74,7 @@ function bring({ copierOf }: InstallDeps, { stores }: StorePlaces, copy: Copy): 
   return all(fetches);
 }
 
-/** The release that the databases name. A released copy must end with the marker in each of them (R5). */
+/** The release named in the databases' marks. In a released copy, every database must end with the marker (R5). */
 async function releaseOf(
   { databases }: InstallDeps,
   brought: readonly Brought[],
@@ -87,7 +90,8 @@ async function releaseOf(
     }
     if (row !== null) releases.add(row.release);
   }
-  // They differ only if the home died as a deployment began. Then the new program may have written to one of them.
+  // The releases differ only if the home died as a deployment began. The new program may then have written to one of
+  // the databases.
   return [...releases].find((release) => release !== request.release) ?? request.release;
 }
 

@@ -8,14 +8,14 @@ import { all } from './attempt.ts';
 import { readNote, writeNote } from './notes.ts';
 import { databasesOf, type StorePlaces } from './places.ts';
 
-/** The mark is written to this note first and to the databases then, so that a death in between loses neither. */
+/** The mark is written to this note first and then to the databases, so that a crash in between is recoverable. */
 interface MarkNote {
   readonly mark: Mark;
-  /** What the databases carried before. */
+  /** The marks that the databases had before. */
   readonly before: readonly Mark[];
   /** The stores that existed, by their path. */
   readonly present: readonly string[];
-  /** The last `idunn restore` of the state. A backup brings an old mark, or none. */
+  /** The last `idunn restore` of the state. A restored backup has an old mark, or none. */
   readonly restored: string | null;
 }
 
@@ -37,20 +37,21 @@ export async function writeMark(places: StorePlaces, rows: Rows, mark: Mark): Pr
   const note: MarkNote = { mark, before, present, restored: restoredOf(places) };
   await writeNote(markNoteOf(places.directory), note);
   await all(databasesOf(places).map((store) => rows.writeMark(store, mark)));
-  // From here a database with the earlier mark is a stale one.
+  // From now on, a database with the earlier mark is stale.
   if (before.some((row) => !isSameMark(mark, row)))
     await writeNote(markNoteOf(places.directory), { ...note, before: [] });
 }
 
 /**
- * The mark of the data in its place; `null` when that is not the data that was marked. It finishes a marking.
- * `sent`: the stamp that is being sent. Whatever the program puts in the place meanwhile is its data.
+ * The mark of the data in the state root, or `null` if that is not the data that was marked. Finishes an interrupted
+ * `writeMark`. `sent`: the stamp being sent. While it is sent, anything that the program puts in the root counts as its
+ * data.
  */
 export async function readMark(places: StorePlaces, rows: Rows, sent?: number): Promise<Mark | null> {
   const note = await readMarkNote(places);
   if (note === null) return null;
   const { root, stores } = places;
-  // An unmounted disk looks like data that has gone (I10).
+  // Throw, because an unmounted disk is indistinguishable from deleted data (I10).
   if (root !== null && !isThere(root) && note.present.length > 0) throw new Error(`${root} is missing`);
   if (root !== null && isThere(join(root, RESTORING))) throw new Error(`a restore is at work in ${root}`);
   const paths = stores.map((store) => join(store.root, store.path));
@@ -58,7 +59,7 @@ export async function readMark(places: StorePlaces, rows: Rows, sent?: number): 
   const isVouched = isRestored || sent === note.mark.stamp;
   if (!isVouched && paths.some((path) => note.present.includes(path) && !isThere(path))) return null;
   const carried = await rowsOf(places, rows);
-  // A database without a row was made by the program after the mark was written.
+  // A database without a mark row was created by the program after the mark was written.
   const isOurs = (row: Mark | null): boolean =>
     row === null || [note.mark, ...note.before].some((mark) => isSameMark(mark, row));
   if (!isVouched && !carried.every(isOurs)) return null;

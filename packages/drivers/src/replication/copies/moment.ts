@@ -8,7 +8,10 @@ import { PieceShelf } from '../database-copies/shelf.ts';
 import { must } from './attempt.ts';
 import type { CopiesOptions, MomentRequest, RestoredMoment } from './options.ts';
 
-/** Restores from the latest stamp that reaches back to the moment: its history is the one that went on. */
+/**
+ * Restores from the highest stamp whose copy reaches back to the requested time, because that history is the one that
+ * continued.
+ */
 export async function restoreMoment(
   { bucket, timers }: CopiesOptions,
   service: string,

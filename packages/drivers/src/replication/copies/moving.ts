@@ -10,12 +10,12 @@ interface At {
   readonly path: string;
 }
 
-/** Renames durably, through no link beneath the two roots. What is not there has been moved before. */
+/** Renames durably, without following symlinks below the two roots. A missing source counts as already moved. */
 export async function move(from: At, to: At): Promise<void> {
   using source = pinDirectory(from.root, dirname(from.path));
   using moved = source === null ? null : pinSync(`${source.path}/${basename(from.path)}`);
   if (source === null || moved === null) return;
-  // A directory changes its parent only if it may be written.
+  // Moving a directory to another parent requires write permission on it.
   if (moved.status.isDirectory()) chmodSync(moved.path, moved.status.mode | 0o700);
   const parents: string[] = [];
   using target = pinDirectory(to.root, dirname(to.path), (name) => {
@@ -28,7 +28,7 @@ export async function move(from: At, to: At): Promise<void> {
   await Promise.all([target.path, source.path, ...parents].map(syncToDisk));
 }
 
-/** All that makes up the stores and is there, relative to the state root. */
+/** All existing paths of the stores, relative to the state root. */
 export function pathsIn({ stores }: StorePlaces): readonly string[] {
   return stores
     .filter(({ path }) => !stores.some((other) => path.startsWith(`${other.path}/`)))

@@ -3,7 +3,10 @@ import { dirname } from 'node:path';
 import { replaceFile, syncToDisk } from '@idunn/kernel';
 import { isErrno } from '../../system/errors.ts';
 
-/** Reads a small JSON file of our own; `null` when it is missing, or a power cut tore one that was not synced. */
+/**
+ * Reads one of our small JSON files. Returns `null` if it is missing, or if a power cut corrupted it before it was
+ * synced.
+ */
 export async function readNote<T>(path: string): Promise<T | null> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as T;

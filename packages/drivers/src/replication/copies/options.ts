@@ -3,7 +3,7 @@ import type { BlobBucket, Copies } from '@idunn/region';
 import type { StateStore } from '@idunn/release';
 import type { StoreCopier } from './store-copier.ts';
 
-/** The state of a service, by the plan of its installed package. */
+/** A service's state, according to the plan of its installed package. */
 export interface ServiceStores {
   /** `null`: it has no state. */
   readonly root: string | null;
@@ -16,29 +16,29 @@ export interface CopiesOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly bucket: BlobBucket;
-  /** Private and durable, for pieces that wait, followed copies and what is set aside. */
+  /** A private, durable directory for pieces awaiting upload, followed copies and data that is set aside. */
   readonly directory: string;
-  /** Private and short, for sockets. */
+  /** A private directory with a short path, for sockets. */
   readonly runDirectory: string;
   readonly copyEveryMs: number;
   /** How far back a restore can go. The default is 7 days. */
   readonly keepMs?: number;
-  /** How often a home proves its copies. The default is a day. */
+  /** How often a home verifies its copies. The default is a day. */
   readonly proveEveryMs?: number;
-  /** The size at which a database's log is begun anew. The default is 32 MB. */
+  /** The size at which a database's write-ahead log is restarted. The default is 32 MB. */
   readonly logLimitBytes?: number;
   readonly storesOf: (service: string) => Promise<Outcome<ServiceStores>>;
   /** Why the root does not hold the state that the service had here; `null` if it does. */
   readonly whyStateGone?: (service: string) => Promise<Refusal | null>;
-  /** Whether a deployment is at work on the service. No new log and no proof begins meanwhile. */
+  /** Whether the service is being deployed. No log restart and no verification starts meanwhile. */
   readonly isBusy: (service: string) => Promise<boolean>;
-  /** Whether the service has come here and does not serve yet. Its first copy waits a little for that. */
+  /** Whether the service has arrived but does not serve yet. Its first copy waits briefly for that. */
   readonly isArriving?: (service: string) => boolean;
   /** The copier of stores of files. */
   readonly files: StoreCopier;
-  /** Told what a person must know, such as a copy that differed from its database. */
+  /** Reports a problem that an operator must see, such as a copy that differed from its database. */
   readonly alarm: (service: string, problem: Refusal) => void;
-  /** Told what stops nothing, such as an index that only the program's SQLite can check. */
+  /** Reports a non-fatal problem, such as an index that only the program's SQLite can check. */
   readonly warn?: (text: string) => void;
 }
 
@@ -53,7 +53,7 @@ export interface MomentRequest {
 export interface RestoredMoment {
   readonly stamp: number;
   readonly position: number;
-  /** When the last change in it was stored: at or before the moment that was asked for. */
+  /** When the last included change was stored. This is at or before the requested time. */
   readonly storedMs: number;
   /** The package whose program may have written last; `null` when the database had no mark yet. */
   readonly release: Digest | null;
@@ -61,10 +61,10 @@ export interface RestoredMoment {
 }
 
 export interface CopiesDriver extends Copies {
-  /** Writes a database into a file as the bucket had it at a moment, checked and without Idunn's mark. */
+  /** Writes a database to a file as it was in the bucket at a given time, checked and without Idunn's mark. */
   restoreAt(service: string, request: MomentRequest): Promise<Outcome<RestoredMoment>>;
-  /** The daemon ends. The guard process stays, so that the next daemon needs no full copy. */
+  /** Called when the daemon stops. The guard process keeps running, so that the next daemon needs no full copy. */
   close(): Promise<void>;
-  /** The fleet goes down: stores what it can within `withinMs`, and ends every copier. */
+  /** Called when the fleet goes down. Uploads as much as possible within `withinMs`, and ends every copier. */
   end(withinMs: number): Promise<void>;
 }

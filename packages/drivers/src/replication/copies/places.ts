@@ -15,9 +15,9 @@ export interface StorePlaces {
   readonly service: string;
   /** `null`: it has no state. */
   readonly root: string | null;
-  /** Private: the mark, and notes of work that has begun. */
+  /** A private directory for the mark and for notes on work in progress. */
   readonly directory: string;
-  /** On the file system of `root`, so that data of any size comes and goes by a rename. */
+  /** A directory on the file system of `root`, so that data of any size can be moved by a rename. */
   readonly work: string;
   /** An outer store comes before those inside it. */
   readonly stores: readonly CopiedStore[];
@@ -41,7 +41,7 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
   };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
-    // Its server keeps it, not this machine.
+    // A Postgres store lives on its server, not on this machine.
     if (kind === 'postgres') continue;
     const inside = stores.filter((other) => other.kind !== 'postgres' && other.path.startsWith(`${path}/`));
     const inner = inside.map((other) => other.path.slice(path.length + 1));
@@ -51,7 +51,10 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
   return { service, root, directory, work, stores: found };
 }
 
-/** Our own directory if it is on the root's file system; else one beside the root; in it if it is a mount point. */
+/**
+ * Chooses a work directory on the root's file system: our own directory, or else one beside the root, or one inside the
+ * root if that is a mount point.
+ */
 async function workBeside(root: string, directory: string): Promise<string> {
   const device = await deviceOf(root);
   if (device === (await deviceOf(directory))) return directory;
@@ -70,8 +73,8 @@ async function workBeside(root: string, directory: string): Promise<string> {
 }
 
 /**
- * Of the path, or of the nearest directory above it that exists. The mount counts too: a rename does not cross from one
- * bind mount to another of the same device.
+ * The device and mount id of the path, or of its nearest existing parent. The mount matters because a rename cannot
+ * cross between bind mounts of one device.
  */
 async function deviceOf(path: string): Promise<string> {
   try {

@@ -5,20 +5,26 @@ import type { Following, FollowPace } from '@idunn/region';
 export interface StorePlace {
   readonly service: string;
   readonly id: string;
-  /** The state root, and the store's path relative to it. Under a root daemon the program can change all beneath. */
+  /**
+   * The state root, and the store's path relative to it. Under a root daemon, the program can change everything below
+   * the root.
+   */
   readonly root: string;
   readonly path: string;
-  /** Stores inside this one, relative to it. They travel by themselves, with `-wal`, `-shm` and `-journal`. */
+  /**
+   * The relative paths of stores nested in this one. They are copied separately, with their `-wal`, `-shm` and
+   * `-journal` files.
+   */
   readonly inner: readonly string[];
   /** A private directory for this store, on the file system of `root`. It exists, and outlives the daemon. */
   readonly work: string;
   /** How often files are stored, in milliseconds. */
   readonly filesEvery: number | 'continuous';
-  /** Throws while the root does not hold the service's state, so that nothing else becomes its newest copy. */
+  /** Throws if the root does not hold the service's state, so that other data never becomes its newest copy. */
   readonly requireState?: () => Promise<void>;
 }
 
-/** One restorable state of one store in the bucket. */
+/** Identifies one restorable version of one store in the bucket. */
 export interface StorePosition {
   readonly stamp: number;
   readonly position: number;
@@ -28,9 +34,9 @@ export interface StoreSending {
   readonly stamp: number;
   /** The newest restorable position under `stamp`; `null` while there is none. */
   readonly position: number | null;
-  /** `position` holds everything that was written before then. */
+  /** `position` contains everything written before this time. */
   readonly untilMs: number | null;
-  /** Of a store that is copied at intervals: it is not late before then. */
+  /** For a store that is copied at intervals: the copy is not overdue before this time. */
   readonly dueMs?: number;
   readonly percent: number | null;
   readonly problem: string | null;
@@ -43,30 +49,30 @@ export interface Fetched {
 }
 
 /**
- * Copies the stores of one kind, beneath `KEYS.data(service, stamp)`. Every call is safe to repeat, also after the
- * death of the daemon. Calls for one service come one after the other, but for `newest` and `differs`.
+ * Copies the stores of one kind, below `KEYS.data(service, stamp)`. Every call is safe to repeat, even after a daemon
+ * crash. Calls for one service are serialized, except `newest` and `differs`.
  */
 export interface StoreCopier {
-  /** Answers once the copying has begun. `source`: what the store was made from. */
+  /** Resolves once copying has started. `source`: the copy from which the store was created. */
   send(store: StorePlace, stamp: number, source: StorePosition | null): Promise<Outcome<'sending'>>;
   sending(store: StorePlace): StoreSending | null;
-  /** A release is near: a store that is copied at intervals stores its changes now. */
+  /** Called shortly before the claim is released. A store that is copied at intervals uploads its changes now. */
   hasten?(store: StorePlace): void;
-  /** No program writes. Stores everything under `stamp`, ends the copying, and answers the position. */
+  /** Requires that no program writes. Uploads everything under `stamp`, ends the copying, and returns the position. */
   finish(store: StorePlace, stamp: number, withinMs: number): Promise<Outcome<number>>;
-  /** Ends copying and following without a flush, and drops a followed copy. No write to the bucket begins later. */
+  /** Ends copying and following without a flush, and deletes a followed copy. No bucket write starts afterwards. */
   halt(store: StorePlace): Promise<Outcome<'halted'>>;
   newest(store: StorePlace, stamp: number): Promise<Evidence<{ readonly position: number; readonly untilMs: number }>>;
-  /** Whether the local store holds all of what it sent itself up to `at`. */
+  /** Whether the local store still contains everything that it uploaded up to `at`. */
   reaches(store: StorePlace, at: StorePosition): Promise<Evidence<boolean>>;
   follow(store: StorePlace, stamp: number, pace: FollowPace): Promise<Outcome<'following'>>;
   following(store: StorePlace): Following | null;
-  /** Ends a follower, and makes exactly `at`, from the followed copy where that helps. */
+  /** Ends any follower, and produces the store exactly as of `at`. Reuses the followed copy where possible. */
   fetch(store: StorePlace, at: StorePosition): Promise<Outcome<Fetched>>;
-  /** How the data at `path`, which nobody writes, differs from `at`; `absent` when it does not. */
+  /** How the data at `path` differs from `at`, or `absent` if it is equal. Nothing may write to `path` meanwhile. */
   differs(store: StorePlace, at: StorePosition, path: string): Promise<Evidence<string>>;
-  /** Told when `sending` or `following` would answer something that matters. */
+  /** Calls `listener` when the result of `sending` or `following` changes significantly. */
   subscribe(listener: (service: string) => void): void;
-  /** The daemon ends. */
+  /** Called when the daemon stops. */
   close(): Promise<void>;
 }

@@ -9,7 +9,7 @@ const problemOf = (parts: readonly (readonly [string, { readonly problem: string
     .join('; ')
     .slice(0, PROBLEM_CHARACTERS) || null;
 
-/** A service is copied as far as the last of its stores. One without any is always copied. */
+/** A service's copy is only as current as its slowest store. A service without stores always counts as copied. */
 export function sendingOf(
   stamp: number,
   parts: readonly (readonly [string, StoreSending])[],

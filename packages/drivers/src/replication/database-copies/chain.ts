@@ -2,7 +2,7 @@ import type { Span } from './piece.ts';
 
 const DIGITS = 12;
 
-/** A merged piece carries its time in its name, because its object is younger than its content. */
+/** A merged piece has its time in its name, because the object is newer than its content. */
 export function nameOf({ from, to }: Span, mergedMs?: number): string {
   const span = [from, to].map((position) => String(position).padStart(DIGITS, '0')).join('-');
   return mergedMs === undefined ? span : `${span}-${Math.trunc(mergedMs)}`;
@@ -16,7 +16,7 @@ export function spanOf(name: string): (Span & { readonly mergedMs: number | null
 
 export const isFull = ({ from }: Span): boolean => from === 0;
 
-/** The changes that lead from `start` as far as they can, and not beyond `limit`. */
+/** The longest chain of change pieces from `start`, not beyond `limit`. */
 function walk<P extends Span>(pieces: readonly P[], start: number, limit: number): readonly P[] {
   const changes = pieces.filter((piece) => !isFull(piece) && piece.to <= limit).toSorted((a, b) => a.from - b.from);
   const path: P[] = [];
@@ -29,13 +29,13 @@ function walk<P extends Span>(pieces: readonly P[], start: number, limit: number
       best = null;
     }
     if (piece.from > at) break;
-    // A piece that begins earlier fits too: its pages are those at its end.
+    // A piece that starts earlier also fits, because it holds the pages as of its end.
     if (piece.to > (best?.to ?? at)) best = piece;
   }
   return best === null ? path : [...path, best];
 }
 
-/** From the latest full piece as far as the changes lead without a gap, up to `limit`; empty without a full one. */
+/** The latest full piece, followed by the gapless chain of changes up to `limit`. Empty if there is no full piece. */
 export function newestChain<P extends Span>(pieces: readonly P[], limit = Number.POSITIVE_INFINITY): readonly P[] {
   const [base] = pieces.filter((piece) => isFull(piece) && piece.to <= limit).toSorted((a, b) => b.to - a.to);
   return base === undefined ? [] : [base, ...walk(pieces, base.to, limit)];

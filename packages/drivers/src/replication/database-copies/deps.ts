@@ -7,11 +7,11 @@ import type { Guarded } from './guard/protocol.ts';
 export const DAY_MS = 86_400_000;
 export const KEEP_MS = 7 * DAY_MS;
 
-/** What all parts of the copier of databases work with. */
+/** The dependencies shared by all parts of the database copier. */
 export interface Deps extends Omit<CopiesOptions, 'files' | 'storesOf'> {
   readonly guard: GuardLink;
   readonly changed: (service: string) => void;
-  /** A full copy of a database was stored: it may be another file than before. */
+  /** Called after a full copy of a database was stored. The database may be a different file than before. */
   readonly renewed: (service: string) => void;
 }
 

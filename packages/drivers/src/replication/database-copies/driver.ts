@@ -57,7 +57,7 @@ export class DatabaseCopier implements StoreCopier {
     return this.#senders.get(keyOf(store))?.sending ?? null;
   }
 
-  /** The guard stays, so that a home which serves on, or takes its claim again, needs no full copy. */
+  /** The guard keeps the database open, so that a home that keeps serving or retakes its claim needs no full copy. */
   finish(store: StorePlace, stamp: number, withinMs: number): Promise<Outcome<number>> {
     return attempt('copy-unfinished', `${named(store)} is not all in the bucket`, async () => {
       const position = await (await this.#sender(store, stamp, null)).flush(withinMs);
@@ -75,13 +75,13 @@ export class DatabaseCopier implements StoreCopier {
     });
   }
 
-  /** Ends the sending, and closes the database. `forget`: it leaves its place. */
+  /** Stops sending and closes the database. `forget`: the database is being moved out of the state root. */
   async release(store: StorePlace, forget: boolean): Promise<void> {
     await this.#endSender(store);
     await this.#deps.guard.ask('release', { ...guardedOf(this.#deps, store), forget });
   }
 
-  /** The database in the store's place is exactly `at`, and nobody has opened it there. */
+  /** Declares that the database in the state root is exactly `at`, and has not been opened there yet. */
   async adopt(store: StorePlace, at: StorePosition): Promise<void> {
     await this.#deps.guard.ask('adopt', { ...guardedOf(this.#deps, store), at });
   }
@@ -117,7 +117,7 @@ export class DatabaseCopier implements StoreCopier {
     return attempt('copy-failed', `${named(store)} cannot be followed`, async () => {
       const known = this.#followers.get(keyOf(store));
       if (known?.copy.stamp === stamp && known.pace === pace) return 'following' as const;
-      // The cut of a move has no time to start it.
+      // Start the guard process now, so that it does not add to the downtime of the move.
       if (pace === 'close') await this.#deps.guard.ask('hello', {});
       const copy = await this.#followed(store, stamp);
       this.#followers.set(keyOf(store), new Follower(this.#deps, store.service, copy, pace));
@@ -167,7 +167,7 @@ export class DatabaseCopier implements StoreCopier {
     this.#deps.guard.close();
   }
 
-  /** Stores what it can, and ends the guard process too. */
+  /** Uploads as much as possible, and also ends the guard process. */
   async end(withinMs: number): Promise<void> {
     await Promise.allSettled([...this.#senders.values()].map((sender) => sender.flush(withinMs)));
     await this.#stop();
@@ -193,7 +193,7 @@ export class DatabaseCopier implements StoreCopier {
     return follower;
   }
 
-  /** The copy of this stamp, with nobody following it. */
+  /** The followed copy for this stamp, with its follower stopped. */
   async #followed(store: StorePlace, stamp: number): Promise<FollowedDatabase> {
     const copy = (await this.#endFollower(store))?.copy;
     return copy?.stamp === stamp ? copy : new FollowedDatabase(this.#deps, store, stamp);

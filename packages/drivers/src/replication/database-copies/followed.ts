@@ -12,7 +12,7 @@ import type { Bytes, Span } from './piece.ts';
 import { inspect } from './restore.ts';
 import { applyPiece, PieceShelf, type StoredPiece } from './shelf.ts';
 
-/** Up to so many pieces are asked for by their names; more are listed, and fetched side by side. */
+/** Up to this many pieces are requested by name. Beyond that, they are listed and fetched in parallel. */
 const BY_NAME = 8;
 
 /** Deletes the followed copy of a store. */
@@ -21,17 +21,20 @@ export async function dropFollowed({ work }: StorePlace): Promise<void> {
   for (const side of ['', ...SIDE_FILES]) await rm(join(work, `followed${side}`), { force: true });
 }
 
-/** A copy of another machine's database under a temporary name. SQLite opens it only between two changes. */
+/** A local copy of another machine's database, under a temporary name. SQLite opens it only between two updates. */
 export class FollowedDatabase {
   readonly stamp: number;
   readonly path: string;
-  /** SQLite has checked it, at this position or an earlier one. */
+  /** True if SQLite has checked the copy, at this position or an earlier one. */
   isChecked = false;
   readonly #deps: Deps;
   readonly #store: StorePlace;
   readonly #shelf: PieceShelf;
   readonly #note: string;
-  /** It holds all up to `position`, and maybe pages of later ones up to `touched`. `null` until the note is read. */
+  /**
+   * The copy is complete up to `position`, and may have pages of later positions up to `touched`. `null` until the note
+   * is read.
+   */
   #at: { position: number; touched: number } | null = null;
 
   constructor(deps: Deps, store: StorePlace, stamp: number) {
@@ -43,7 +46,7 @@ export class FollowedDatabase {
     this.#note = `${this.path}.json`;
   }
 
-  /** Takes what is new. Only a listing shows a full or a merged piece. Answers whether there is a copy. */
+  /** Applies new pieces. Full and merged pieces are found only by listing. Returns whether a copy exists. */
   async catchUp(lists: boolean, signal: AbortSignal): Promise<boolean> {
     const at = await this.#load();
     await this.#change(async (file) => {
@@ -57,7 +60,7 @@ export class FollowedDatabase {
     return at.position > 0;
   }
 
-  /** Makes it exactly `position`, synced, and answers its size. */
+  /** Brings the copy to exactly `position`, syncs it, and returns its size. */
   async reach(position: number, signal: AbortSignal): Promise<number> {
     if ((await this.#load()).touched > position) await this.#drop();
     const at = await this.#load();
@@ -68,7 +71,7 @@ export class FollowedDatabase {
     return (await stat(this.path)).size;
   }
 
-  /** Throws if its file is damaged, and it then begins anew. */
+  /** If the copy is damaged, deletes it and throws. The copy then starts from scratch. */
   async check(signal: AbortSignal): Promise<void> {
     const isEmpty = (await stat(this.path)).size === 0;
     const verdict = isEmpty ? null : await inspect({ kind: 'check', file: this.path }, this.#deps.timers, signal);

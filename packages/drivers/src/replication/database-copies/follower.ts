@@ -4,14 +4,17 @@ import { messageOf } from '../../system/errors.ts';
 import type { Deps } from './deps.ts';
 import type { FollowedDatabase } from './followed.ts';
 
-/** How often it asks for the next piece and lists all, and how old the last look at a current copy may be. */
+/**
+ * Per pace: how often to request the next piece, how often to list all pieces, and the maximum age of the last poll for
+ * a copy to count as current.
+ */
 const PACES = {
   warm: { everyMs: 5_000, listMs: 60_000, behindMs: 30_000 },
   close: { everyMs: 50, listMs: 2_000, behindMs: 1_000 },
 } as const;
 const RETRY_MS = 1_000;
 
-/** Keeps a followed copy up with the bucket, at one pace. */
+/** Keeps a followed copy up to date with the bucket, at one pace. */
 export class Follower {
   readonly copy: FollowedDatabase;
   readonly pace: FollowPace;
@@ -19,7 +22,7 @@ export class Follower {
   readonly #service: string;
   readonly #ending = new AbortController();
   readonly #loop: Promise<void>;
-  /** When the last look began that left the copy whole. */
+  /** The start time of the last poll that left the copy up to date. */
   #currentMs = Number.NEGATIVE_INFINITY;
   #problem: string | null = null;
 

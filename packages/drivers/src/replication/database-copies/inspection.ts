@@ -8,9 +8,9 @@ import { openPiece, type Page, type Pages } from './piece.ts';
 export interface Check {
   readonly kind: 'check';
   readonly file: string;
-  /** It is to be used outside the region. */
+  /** Removes Idunn's mark, for use outside the region. */
   readonly unmarks?: boolean;
-  /** Nobody waits for the verdict. */
+  /** True for a background check that nothing waits for. */
   readonly isRoutine?: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface Comparison {
 const WAIT_MS = 5_000;
 const READ_BYTES = 1_048_576;
 
-/** It blocks, and opens databases, so it runs in a process of its own. */
+/** Blocks and opens databases, so it runs in a separate process. */
 export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
   const verdict = judgeDatabase(file, 'quick', true);
   if (verdict.kind === 'damaged' || unmarks !== true) return verdict;
@@ -34,7 +34,7 @@ export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
   return verdict;
 }
 
-/** How the two differ; `null` if in nothing. It runs in that process too. */
+/** Describes how the two differ, or returns `null` if they are equal. Also runs in that separate process. */
 export async function differenceOf(orders: Comparison): Promise<string | null> {
   switch (orders.kind) {
     case 'compare-piece': {
@@ -48,7 +48,7 @@ export async function differenceOf(orders: Comparison): Promise<string | null> {
   }
 }
 
-/** Has SQLite itself bring the log into the file, and answers the page size. */
+/** Has SQLite checkpoint the log into the file, and returns the page size. */
 function checkpointed(path: string): number {
   using database = openDatabase(path, WAIT_MS);
   const pageBytes = Number(database.prepare('PRAGMA page_size').get()?.['page_size']);

@@ -26,7 +26,7 @@ export interface Span {
 
 export interface PieceHead extends Span {
   readonly pageBytes: number;
-  /** The size of the database at `to`; 0 when there is none. */
+  /** The size of the database at `to`, in pages. 0 if there is no database. */
   readonly pages: number;
   /** Everything that was committed before then is in the database at `to`. */
   readonly untilMs: number;
@@ -76,12 +76,12 @@ async function writeBlocks(path: string, head: PieceHead, pages: Pages | readonl
   await file.writeFile(Buffer.concat([u32(0), u32(count)]));
 }
 
-/** A piece is not what was written. */
+/** A piece is corrupt. */
 export class Damaged extends Error {}
 
 export interface OpenPiece extends AsyncDisposable {
   readonly head: PieceHead;
-  /** Reading them throws where the piece is damaged or cut short. */
+  /** Iterating throws if the piece is corrupt or truncated. */
   readonly pages: Pages;
 }
 
@@ -102,7 +102,7 @@ export async function openPiece(source: Bytes): Promise<OpenPiece> {
     return all.subarray(0, length);
   };
   const close = async (): Promise<void> => {
-    // A body that was read to its end leaves its connection usable.
+    // Read the body to its end, so that its connection can be reused.
     if (rest.length === 0) await chunks.next().catch(() => {});
     await chunks.return();
   };
@@ -164,7 +164,10 @@ function u32(value: number): Buffer {
   return bytes;
 }
 
-/** Lets each page up to `pages` pass once. Fed from the newest to the oldest, it keeps the newest of each. */
+/**
+ * A filter that passes each page number up to `pages` once. Given pages from newest to oldest, it keeps the newest
+ * version of each.
+ */
 export function firstOfEach(pages: number): (page: Page) => boolean {
   const passed = new Uint8Array(pages + 1);
   return ({ number }) => {

@@ -8,7 +8,10 @@ import { applyPiece, type PieceShelf, type StoredPiece } from './shelf.ts';
 const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
 const INSPECTION_LIMIT_MS = 6 * 3_600_000;
 
-/** What a process of its own finds in a database that nobody writes: a verdict, or a difference if there is one. */
+/**
+ * Inspects a database in a separate process. Returns a check's verdict, or a comparison's difference if there is one.
+ * Nothing may write to the database meanwhile.
+ */
 export async function inspect(orders: Check, timers: Timers, signal: AbortSignal): Promise<DatabaseVerdict>;
 export async function inspect(orders: Comparison, timers: Timers, signal: AbortSignal): Promise<string | null>;
 export async function inspect(orders: Check | Comparison, timers: Timers, signal: AbortSignal): Promise<unknown> {
@@ -18,7 +21,7 @@ export async function inspect(orders: Check | Comparison, timers: Timers, signal
   return answer.found;
 }
 
-/** Makes the file of a chain that begins with a full piece, and answers its size. */
+/** Builds a database file from a chain that starts with a full piece, and returns its size. */
 export async function restore(
   shelf: PieceShelf,
   chain: readonly StoredPiece[],
@@ -31,7 +34,7 @@ export async function restore(
   return (await file.stat()).size;
 }
 
-/** The chain to the last position that was cut at or before `atMs`; `null` when the shelf begins later. */
+/** The chain to the last position that was cut at or before `atMs`. `null` if the stored pieces start later. */
 export async function chainAt(
   shelf: PieceShelf,
   atMs: number,

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 
-/** What a large copy leaves of a disk, so that it is never the copy that makes a program's write fail. */
+/** The free space that a large copy must leave, so that it never causes a program's write to fail. */
 const RESERVE_BYTES = 64 * 1_048_576;
 
 /** Throws when the file system of an open file is nearly full. */

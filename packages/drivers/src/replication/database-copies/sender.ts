@@ -13,12 +13,15 @@ import { keepUp } from './upkeep.ts';
 
 const COPIES_AT_ONCE = 16;
 const RETRY_MS = 25;
-/** A request that cannot be withdrawn is waited for so long. What lands later is after every named position. */
+/**
+ * Maximum wait for a request that cannot be cancelled. An upload that lands later comes after every position that was
+ * reported.
+ */
 const END_MS = 2_000;
-/** The first copy under a stamp lets the program start first: it looks so often whether that is over, and so long. */
+/** The first copy under a stamp waits for the program to start. These are the poll interval and the maximum wait. */
 const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
 
-/** Has one database cut at intervals, and uploads the pieces in their order. */
+/** Has the guard cut one database at intervals, and uploads the pieces in order. */
 export class Sender {
   readonly order: HoldOrder;
   readonly shelf: PieceShelf;
@@ -29,7 +32,7 @@ export class Sender {
   readonly #flushing = new AbortController();
   readonly #turns = new Turns();
   readonly #loops: Promise<unknown>;
-  /** What the bucket holds; `null` when it must be asked. */
+  /** The cached state of the bucket, or `null` if it must be listed again. */
   #known: { stored: number; highest: number; last: Span | null } | null = null;
 
   constructor(deps: Deps, store: StorePlace, stamp: number, source: StorePosition | null) {
@@ -41,7 +44,7 @@ export class Sender {
     this.#loops = Promise.all([this.#run(), keepUp(deps, store, this, this.#ending.signal)]);
   }
 
-  /** Stores all that is committed, sees the bucket list it, and answers the position. */
+  /** Uploads everything that is committed, confirms that the bucket lists it, and returns the position. */
   async flush(withinMs: number): Promise<number> {
     const { timers } = this.#deps;
     this.#flushing.abort();
@@ -59,7 +62,7 @@ export class Sender {
     throw new Error(this.sending.problem ?? `the bucket did not have all of it within ${Math.round(withinMs)} ms`);
   }
 
-  /** The bucket lacks something that it had. */
+  /** Drops the cached bucket state. Called when the bucket has lost something that it had. */
   doubt(): Promise<void> {
     return this.#turns.take('', async () => {
       this.#known = null;
@@ -81,7 +84,7 @@ export class Sender {
     }
   }
 
-  /** Answers the stored position if it holds all that was committed before the call. */
+  /** Returns the stored position if it contains everything committed before the call. */
   #round(kind: 'flush' | 'copy' | 'copy-and-tidy'): Promise<number | null> {
     return this.#turns.take('', async () => {
       try {
@@ -134,14 +137,18 @@ export class Sender {
     return { stored, highest: pieces.reduce((highest, { to }) => Math.max(highest, to), stored), last: null };
   }
 
-  /** Begins the path with the source, inside the bucket. Answers the position reached: 0 if the source has gone. */
+  /**
+   * Seeds this stamp's path with the source, by copying inside the bucket. Returns the position reached, or 0 if the
+   * source is gone.
+   */
   async #seed(base: StorePosition): Promise<number> {
     const { bucket } = this.#deps;
     await this.#arrival();
     const source = new PieceShelf(bucket, this.#store, base.stamp);
     const [full, ...changes] = chainTo(await source.list(), 0, base.position) ?? [];
     if (full === undefined) return 0;
-    // The full piece goes last. Before it nothing is restorable here, so never less than the source is (R5).
+    // Copy the full piece last. Until then nothing is restorable under this stamp, so a restore never gets less than
+    // the source (R5).
     const batches = Object.values(Object.groupBy(changes, (_, at) => Math.floor(at / COPIES_AT_ONCE)));
     for (const batch of [...batches, [full]]) {
       this.#ending.signal.throwIfAborted();
@@ -151,7 +158,10 @@ export class Sender {
     return base.position;
   }
 
-  /** Seeding grows with the data, and would slow the start for which clients wait. */
+  /**
+   * Waits for the arrival to finish. Seeding takes longer with more data, and would slow the start that clients are
+   * waiting for.
+   */
   async #arrival(): Promise<void> {
     const { clock, timers, isArriving } = this.#deps;
     const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);

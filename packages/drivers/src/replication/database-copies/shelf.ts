@@ -9,16 +9,16 @@ import { type Bytes, Damaged, HEAD_BYTES, openPiece, type Page, type PieceHead, 
 import { needRoom } from './room.ts';
 
 export interface StoredPiece extends Span, Listed {
-  /** About when its last change was stored. */
+  /** The approximate time when the piece's last change was stored. */
   readonly timeMs: number;
 }
 
-/** So many pieces up to this size are asked for ahead of their turn. */
+/** Up to `pieces` pieces of at most `mostBytes` each are prefetched. */
 const AHEAD = { pieces: 16, mostBytes: 262_144 } as const;
-/** An upload beyond this size tells how far it is. */
+/** A larger upload reports its progress. */
 const COUNTED_BYTES = 8 * 1_048_576;
 
-/** One sync of gigabytes would stall every commit on the same disk for seconds. */
+/** Sync after this many bytes, because one sync of gigabytes would stall every commit on the same disk for seconds. */
 const UNSYNCED_BYTES = 16 * 1_048_576;
 
 function seenOf<T>(evidence: Evidence<T>): T | null {
@@ -26,7 +26,7 @@ function seenOf<T>(evidence: Evidence<T>): T | null {
   return evidence.kind === 'seen' ? evidence.value : null;
 }
 
-/** The pieces of one database under one stamp, in the bucket. Every method throws what goes wrong. */
+/** The pieces of one database under one stamp, in the bucket. Every method throws on failure. */
 export class PieceShelf {
   readonly bucket: BlobBucket;
   readonly prefix: string;
@@ -105,7 +105,7 @@ export class PieceShelf {
   }
 }
 
-/** Writes the pages of a piece into a database file. Doing it again is harmless. */
+/** Writes the pages of a piece into a database file. Idempotent. */
 export async function applyPiece(file: FileHandle, span: Span, bytes: Bytes, signal: AbortSignal): Promise<void> {
   await using piece = await openPiece(bytes);
   const { head, pages } = piece;

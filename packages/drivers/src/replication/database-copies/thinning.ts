@@ -5,7 +5,7 @@ interface Timed extends Span {
   readonly timeMs: number;
 }
 
-/** Changes that are older than `ageMs` become one piece for each window. The coarsest comes first. */
+/** Changes older than `ageMs` are merged into one piece per window. The coarsest tier comes first. */
 const TIERS = [
   { ageMs: 7_200_000, windowMs: 300_000 },
   { ageMs: 120_000, windowMs: 30_000 },
@@ -14,11 +14,14 @@ const TIERS = [
 export interface Thinning<P> {
   /** Pieces that no restore within `keepMs` needs. */
   readonly needless: readonly P[];
-  /** Runs of changes without a gap, oldest first, each of which is to become one piece. */
+  /** Gapless runs of changes, oldest first. Each run is to be merged into one piece. */
   readonly runs: readonly (readonly P[])[];
 }
 
-/** What keeps the pieces of one database few. The newest position stays restorable, whatever the clocks say. */
+/**
+ * Plans which of a database's pieces to delete and to merge. The newest position stays restorable, even if clocks are
+ * wrong.
+ */
 export function thinning<P extends Timed>(pieces: readonly P[], nowMs: number, keepMs: number): Thinning<P> {
   const oldest = Math.max(0, ...pieces.filter((p) => isFull(p) && p.timeMs <= nowMs - keepMs).map(({ to }) => to));
   const needless = pieces.filter((piece) => isFull(piece) && piece.to < oldest);
@@ -26,7 +29,7 @@ export function thinning<P extends Timed>(pieces: readonly P[], nowMs: number, k
   let last: P | null = null;
   const changes = pieces.filter((piece) => !isFull(piece)).toSorted((a, b) => a.from - b.from || b.to - a.to);
   for (const piece of changes) {
-    // What a merged piece covers was left by a merge that was interrupted.
+    // A piece that a merged piece covers was left by an interrupted merge.
     if (piece.to <= Math.max(oldest, last?.to ?? 0)) {
       needless.push(piece);
       continue;

@@ -20,14 +20,16 @@ interface Sent {
 }
 
 const EVERY_MS = 30_000;
-/** While nothing is written, the bucket is listed only every so many times. */
+/** While nothing is written, the bucket is listed only once in this many rounds. */
 const IDLE_TIMES = 20;
-/** A proof that could not be made is tried again after so long. */
+/** Delay before retrying a verification that could not be completed. */
 const AGAIN_MS = 3_600_000;
 const SNAPSHOT_MS = 6 * 3_600_000;
 const CATCH_UP_MS = 100;
 
-/** Keeps the pieces of a database few, and proves them once a day. One after the other: a merge drops positions. */
+/**
+ * Thins a database's pieces, and verifies them once a day. The two never overlap, because a merge removes positions.
+ */
 export async function keepUp(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
   const everyMs = Math.min(EVERY_MS, deps.proveEveryMs ?? DAY_MS);
   let thinned: number | null = null;
@@ -36,7 +38,7 @@ export async function keepUp(deps: Deps, store: StorePlace, sent: Sent, signal: 
     if (signal.aborted) return;
     const { position, problem } = sent.sending;
     if (position === null || problem !== null) continue;
-    // What keeps these from the bucket or the disk stops the sender too, which says so.
+    // Ignore errors here. A bucket or disk failure also stops the sender, which reports it.
     if (position !== thinned || times % IDLE_TIMES === 0) await thin(deps, sent, signal).catch(() => {});
     thinned = position;
     await proveIfDue(deps, store, sent, signal).catch(() => {});
@@ -52,7 +54,7 @@ async function thin({ clock, keepMs = KEEP_MS }: Deps, sent: Sent, signal: Abort
   signal.throwIfAborted();
   await shelf.remove(needless);
   const file = join(sent.order.directory, 'merged');
-  // The last piece keeps its name, under which a flush looks for it.
+  // Do not merge the last piece, because a flush looks for it by name.
   const earlier = runs.map((run) => run.filter(({ to }) => to < stored));
   for (const run of earlier.filter(({ length }) => length > 1)) {
     const [first, last] = [run[0], run.at(-1)] as [StoredPiece, StoredPiece];
@@ -92,7 +94,10 @@ async function proveIfDue(deps: Deps, store: StorePlace, sent: Sent, signal: Abo
   }
 }
 
-/** A true copy of a damaged database is refused too. That must show while its home can still mend it. */
+/**
+ * Checks the copy as a failover would, which refuses even an exact copy of a damaged database. The damage must be
+ * reported while the home can still repair it.
+ */
 async function checkAsFailover(deps: Deps, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
   const verdict = await inspect({ kind: 'check', file, isRoutine: true }, deps.timers, signal);
   const named = `The database ${store.id} of ${store.service}`;
@@ -104,7 +109,10 @@ async function checkAsFailover(deps: Deps, store: StorePlace, file: string, sign
   }
 }
 
-/** Restores a position from the bucket, compares every page, and checks it. The pages become the next full piece. */
+/**
+ * Restores a position from the bucket, compares every page with a snapshot, and checks the result. The snapshot becomes
+ * the next full piece.
+ */
 async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
   const { guard, timers } = deps;
   const { shelf, order } = sent;
@@ -130,7 +138,7 @@ async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSig
     const kept = `A full copy replaces it. Both are kept as ${order.directory}/*.differing.`;
     deps.alarm(store.service, refusal('copy-differs', `${what}: ${fault}. ${kept}`));
   } finally {
-    // Deleting a large file takes time, which the cut of a move does not have.
+    // Deleting a large file is slow. After an abort, do not wait for it, so that it adds nothing to a move's downtime.
     const removed = Promise.allSettled([source, file].map((path) => rm(path, { force: true })));
     if (!signal.aborted) await removed;
   }

@@ -17,7 +17,7 @@ import { Loop } from './loop.ts';
 
 const FIRST_AFTER_MS = 600_000;
 const EVERY_MS = 6 * 3_600_000;
-/** No test of the store takes this long, so an older object of one was left by a death. */
+/** No race test of the bucket takes this long, so an older test object was left by a crash. */
 const RACE_TEST_MS = 3_600_000;
 
 export interface CleanUpOptions {
@@ -27,17 +27,19 @@ export interface CleanUpOptions {
   readonly keepMs: number;
   /** The claims that name this machine. They may be out of date. */
   readonly claims: () => readonly Claim[];
-  /** Told why a clean-up ended early. The next one begins anew. */
+  /** Called with the reason when a cleanup ends early. The next cleanup starts from scratch. */
   readonly onFault: (because: string) => void;
 }
 
-/** Deletes, every few hours, what the services of this machine no longer need in the bucket. Answers how to end it. */
+/**
+ * Every few hours, deletes what this machine's services no longer need in the bucket. Returns a function that stops it.
+ */
 export function startCleanUp(options: CleanUpOptions): () => Promise<void> {
   const { bucket, keepMs, claims, onFault } = options;
   const loop = new Loop(options, async (signal) => {
     const failed = (error: unknown): void => (signal.aborted ? undefined : onFault(messageOf(error)));
     try {
-      // Beats are written every few seconds, so the newest one tells the store's time.
+      // Beats are written every few seconds, so the newest one gives the bucket's current time.
       const nowMs = Math.max(0, ...(await listed(bucket, KEYS.beats)).map(({ modifiedMs }) => modifiedMs));
       for (const claim of claims()) await cleanUp(bucket, claim, { nowMs, keepMs }, signal).catch(failed);
       const left = (await listed(bucket, KEYS.raceTests)).filter(({ modifiedMs }) => nowMs - modifiedMs > RACE_TEST_MS);
@@ -55,7 +57,7 @@ export function startCleanUp(options: CleanUpOptions): () => Promise<void> {
   return () => loop.end();
 }
 
-/** Lists go before the blobs that they name, so every list that a death leaves is whole. */
+/** Deletes lists before the blobs that they name, so that every list left by a crash is complete. */
 export async function cleanUp(
   bucket: BlobBucket,
   claim: Claim,
@@ -79,7 +81,7 @@ export async function cleanUp(
   await remove(bucket, blobsToDelete(claim, blobs, naming, retention.nowMs), signal);
 }
 
-/** Throws unless every list could be read: one that could not may name any blob. */
+/** Throws unless every list could be read, because an unread list may name any blob. */
 async function readNaming(
   bucket: BlobBucket,
   { service, stamp }: Claim,
@@ -90,7 +92,8 @@ async function readNaming(
   for (const lists of series) {
     for (const [index, { key }] of lists.toReversed().entries()) {
       const list = await readList(bucket, key, signal);
-      // The home deletes old lists meanwhile. What a later list takes over, the newest of these names.
+      // The home may delete old lists concurrently. That is safe, because the newest list names every blob that a later
+      // list reuses.
       if (list === null && index === 0) throw new Error(`${key} went while the lists were read`);
       for (const { blob } of filesOf(list?.entries ?? [])) blobs.add(blob);
       if (index > 0 || !key.startsWith(KEYS.data(service, stamp))) continue;

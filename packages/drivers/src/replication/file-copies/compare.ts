@@ -7,8 +7,8 @@ import { differenceOf } from './mirror.ts';
 import { bytesOf, scan, shown } from './scan.ts';
 
 /**
- * The first difference between a tree that nobody writes and a list, in words; `null` if there is none. It reads every
- * byte of the tree, and sees that the bucket has every blob.
+ * Describes the first difference between a tree and a list, or returns `null`. Reads every byte of the tree, and checks
+ * that the bucket has every blob. Nothing may write to the tree meanwhile.
  */
 export async function compare(
   bucket: BlobBucket,

@@ -11,7 +11,7 @@ import { type Found, fingerprintOf, foundAt, shown } from './scan.ts';
 const TICK_MS = 20;
 const WHOLE_SECONDS_TICK_MS = 2_000;
 
-/** The bytes of a store that the bucket has: those of the last list, and what was uploaded since. */
+/** The file contents of a store that the bucket has: those in the last list, and those uploaded since. */
 export class StoredContents {
   readonly #bucket: BlobBucket;
   readonly #clock: Clock;
@@ -25,14 +25,17 @@ export class StoredContents {
     this.#digests = digests;
   }
 
-  /** What a list does not name is never named again, so a clean-up that comes late removes nothing that counts. */
+  /**
+   * Forgets the blobs that the list does not name. They are never named again, so a late cleanup deletes nothing in
+   * use.
+   */
   listed(entries: readonly ListEntry[]): void {
     const files = filesOf(entries);
     this.#blobs = new Map(files.map(({ digest, blob }) => [digest, blob]));
     this.#sizes = new Set(files.map(({ size }) => size));
   }
 
-  /** The entry of a file that need not be read. */
+  /** The entry for a file whose content is already in the bucket, or `null`. */
   known(file: Found, digest = this.#digests.get(file.fingerprint)): FileEntry | null {
     const blob = digest === undefined ? undefined : this.#blobs.get(digest);
     if (digest === undefined || blob === undefined) return null;
@@ -48,7 +51,7 @@ export class StoredContents {
     await using handle = await open(pinned.path);
     const isUnchanged = async (): Promise<boolean> => fingerprintOf(await handle.stat()) === file.fingerprint;
 
-    // Only a file of a known size can have known bytes, so most new ones are read once.
+    // Hash first only if the size matches a known file, so that most new files are read only once.
     const known = this.#sizes.has(file.size) ? this.known(file, await digestOf(handle, file.size, signal)) : null;
     let entry = known !== null && (await isUnchanged()) ? known : null;
     if (entry === null) {
@@ -61,7 +64,7 @@ export class StoredContents {
       entry = this.known({ ...file, size: read.bytes }, digest);
     }
     if (entry === null) throw new Error(`${shown(path)} was uploaded and forgotten`);
-    // The disk is never behind a list, whenever the power goes (R7).
+    // Sync the file, so that the disk is never behind a list after a power cut (R7).
     await handle.sync();
     if (!(await isUnchanged())) return { ...entry, torn: true };
     if (isQuiet) this.#digests.set(file.fingerprint, entry.digest);

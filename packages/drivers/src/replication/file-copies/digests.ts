@@ -10,8 +10,8 @@ const FILE_LIMIT_BYTES = 64 * 2 ** 20;
 const pairsSchema = z.array(z.tuple([z.string(), z.string()]));
 
 /**
- * The digests of a store's files by their fingerprints, so that unchanged bytes are not read again. Only what is
- * synced to the disk is in it. Losing it costs time, and nothing else.
+ * Caches the digests of a store's files by fingerprint, so that unchanged files are not read again. Contains only files
+ * that are synced to disk. Losing the cache only costs time.
  */
 export class Digests {
   readonly #file: string;
@@ -60,7 +60,7 @@ export class Digests {
   }
 }
 
-/** The first `size` bytes, so that a file that keeps growing has an end. They also go into `read`. */
+/** Reads only the first `size` bytes, so that reading a growing file ends. The bytes are also added to `read`. */
 export async function* chunksOf(
   file: FileHandle,
   size: number,
@@ -86,7 +86,7 @@ export async function digestOf(file: FileHandle, size: number, signal?: AbortSig
   return read.hash.digest('base64url');
 }
 
-/** Of a file that nobody else writes. It is on the disk afterwards. */
+/** The digest of a file that no other process writes. Also syncs the file. */
 export async function digestAt(name: Buffer, size: number, signal?: AbortSignal): Promise<string> {
   await using file = await open(name);
   await file.sync();

@@ -31,14 +31,14 @@ export interface FileCopiesPorts {
   readonly timers: Timers;
 }
 
-/** What is at work on one store. */
+/** The workers and caches of one store. */
 interface Work {
   readonly digests: Digests;
-  /** Outlives a release that was refused, so that what it uploaded counts for the next. */
+  /** Kept after a failed `finish`, so that its uploads count for the next attempt. */
   uploader: Uploader | null;
   sender: FileSender | null;
   follower: FileFollower | null;
-  /** A release's round, which may still be ending after its refusal. */
+  /** The upload round of a `finish`, which may still be ending after that call was refused. */
   finishing: Promise<unknown>;
 }
 
@@ -75,7 +75,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
     return work.uploader;
   }
 
-  /** Ends sender and follower. A round that is at work may go on until `signal`. */
+  /** Ends the sender and the follower. A running round may continue until `signal` aborts. */
   async function end(work: Work, signal?: AbortSignal): Promise<void> {
     const { sender, follower, finishing } = work;
     [work.sender, work.follower] = [null, null];

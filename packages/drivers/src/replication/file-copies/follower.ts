@@ -20,10 +20,10 @@ export interface FollowerPorts {
   readonly tell: () => void;
 }
 
-/** Keeps a private tree up with the newest list of a stamp. */
+/** Keeps a private tree up to date with the newest list of a stamp. */
 export class FileFollower {
   readonly stamp: number;
-  /** The list that the tree holds; `null` while it changes. */
+  /** The position of the list that the tree matches, or `null` while the tree is being updated. */
   position: number | null = null;
   readonly #ports: FollowerPorts;
   readonly #store: StorePlace;

@@ -7,7 +7,7 @@ import { type BlobBucket, KEYS, type Listed } from '@idunn/region';
 import { z } from 'zod';
 import type { StorePlace } from '../copies/store-copier.ts';
 
-/** Of one store. Its list is held in memory. */
+/** Maximum entries per store, because its list is held in memory. */
 export const ENTRIES_LIMIT = 200_000;
 const LIST_LIMIT_BYTES = 256 * 2 ** 20;
 
@@ -25,9 +25,9 @@ const entrySchema = z.discriminatedUnion('kind', [
     modifiedMs: z.int(),
     /** SHA-256, in base64url. */
     digest: z.string().regex(/^[\w-]{43}$/),
-    /** The key of its bytes. */
+    /** The bucket key of the file's content. */
     blob: z.string(),
-    /** It changed while it was read, so these bytes may never have been its content at one moment. */
+    /** The file changed while it was read, so these bytes may never have been its content at any one time. */
     torn: z.literal(true).optional(),
   }),
 ]);
@@ -36,13 +36,16 @@ export type FileEntry = Extract<ListEntry, { kind: 'file' }>;
 
 const listSchema = z.object({
   schema: z.literal('idunn.files/v1'),
-  /** It holds everything that was written before then. */
+  /** The list contains everything written before this time. */
   untilMs: z.number(),
   entries: z.array(entrySchema).max(ENTRIES_LIMIT).readonly().refine(isTree),
 });
 export type FileList = z.infer<typeof listSchema>;
 
-/** Each entry follows its directory, so making them in order writes through no link and leaves no tree. */
+/**
+ * Each entry must come after its directory, so that creating them in order never writes through a symlink or outside
+ * the tree.
+ */
 function isTree(entries: readonly ListEntry[]): boolean {
   const kinds = new Map([['.', 'directory']]);
   return entries.every((entry, index) => {
@@ -57,7 +60,7 @@ function isTree(entries: readonly ListEntry[]): boolean {
 export const filesOf = (entries: readonly ListEntry[]): readonly FileEntry[] =>
   entries.filter((entry) => entry.kind === 'file');
 
-/** Thrown for whatever the bucket did not give or take. */
+/** Thrown when a bucket read or write fails. */
 export class BucketFault extends Error {}
 
 export function stored(outcome: Outcome<unknown>): void {
@@ -113,7 +116,7 @@ export class Lists {
     return list;
   }
 
-  /** A position must never be used for two lists: the answer to the first may only have been lost. */
+  /** Never reuse a position for a second list. The first write may have succeeded even if its reply was lost. */
   async write(position: number, list: FileList, signal: AbortSignal): Promise<void> {
     const packed = await promisify(gzip)(JSON.stringify(list), { level: 1 });
     signal.throwIfAborted();

@@ -1,6 +1,6 @@
 import type { Clock, Timers } from '@idunn/kernel';
 
-/** Runs a step again and again, never two at once. A step answers how long to wait, and does not throw. */
+/** Runs a step repeatedly, never concurrently. A step returns the delay before the next one, and must not throw. */
 export class Loop {
   readonly #ports: { readonly clock: Clock; readonly timers: Timers };
   readonly #step: (signal: AbortSignal) => Promise<number>;
@@ -18,7 +18,7 @@ export class Loop {
     this.#step = step;
   }
 
-  /** The next step begins in `delayMs` at the latest. A later call never puts it off. */
+  /** Schedules the next step within `delayMs`. A later call never postpones it. */
   within(delayMs: number): void {
     const { clock, timers } = this.#ports;
     const dueMs = Math.min(this.#dueMs, clock.monotonicMs() + delayMs);
@@ -39,7 +39,7 @@ export class Loop {
     this.within(Math.max(0, Math.min(waitMs, askedMs)));
   }
 
-  /** No step begins any more. Answers when the present one has ended, which `signal` cuts short. */
+  /** Stops scheduling steps. Resolves when the current step has ended, which `signal` can abort. */
   async end(signal: AbortSignal = AbortSignal.abort()): Promise<void> {
     this.#isEnded = true;
     this.#withdraw();

@@ -10,7 +10,7 @@ import { bytesOf, type Found, fingerprintOf, scan, shown } from './scan.ts';
 const FILES_AT_ONCE = 16;
 
 export const treeIn = (work: string): string => join(work, 'files');
-/** Where a file lies until it is whole. */
+/** The directory for files that are not yet complete. */
 const draftsIn = (work: string): string => join(work, 'drafts');
 
 export async function dropMirror(work: string): Promise<void> {
@@ -25,8 +25,8 @@ export interface MirrorPorts {
 }
 
 /**
- * Makes the private tree in `work` hold exactly `entries`, synced to the disk. It begins from whatever lies there, so
- * a death loses only the files that were under way.
+ * Makes the private tree in `work` contain exactly `entries`, synced to disk. Reuses whatever is already there, so a
+ * crash loses only the files in progress.
  */
 export async function mirror(ports: MirrorPorts, work: string, entries: readonly ListEntry[]): Promise<void> {
   const { digests, signal } = ports;
@@ -72,7 +72,10 @@ export async function mirror(ports: MirrorPorts, work: string, entries: readonly
   await removeTree(drafts);
 }
 
-/** Takes out what the list does not have in that place. Bytes that it has in another become spare drafts. */
+/**
+ * Removes entries that the list does not have at that path. Their files are kept as spare drafts, for reuse at another
+ * path.
+ */
 async function clear(
   { digests, signal }: MirrorPorts,
   work: string,
@@ -106,7 +109,7 @@ async function clear(
   return { kept, spare, modes };
 }
 
-/** In words; `null` when they are the same. */
+/** Describes the difference, or returns `null` if they are equal. */
 export function differenceOf(one: Found, digest: string | undefined, entry: ListEntry): string | null {
   if (one.kind !== entry.kind) return `is a ${one.kind}, not a ${entry.kind}`;
   if (entry.kind === 'link') return one.target === entry.target ? null : 'leads elsewhere';

@@ -11,9 +11,9 @@ import { shown } from './scan.ts';
 
 export interface FilesMoment {
   readonly service: string;
-  /** Of a store of kind `files`. */
+  /** The id of a store of kind `files`. */
   readonly id: string;
-  /** Where the store lies in its state, for the texts of flaws. */
+  /** The store's path within its state, for the messages in `flaws`. */
   readonly path: string;
   readonly atMs: number;
   /** An empty private directory. */
@@ -23,13 +23,15 @@ export interface FilesMoment {
 export interface FetchedFiles {
   readonly path: string;
   readonly storedMs: number;
-  /** As those of a backup. */
+  /** In the same form as a backup's flaws. */
   readonly flaws: readonly string[];
-  /** It holds the files of a database server, copied while that ran. */
+  /** True if the store holds the files of a database server, copied while the server ran. */
   readonly hasServer: boolean;
 }
 
-/** Makes a store of files as its last list before a moment has it, from the latest stamp that reaches back so far. */
+/**
+ * Restores a store of files from its last list before a given time, using the highest stamp that reaches back that far.
+ */
 export async function fetchFilesAt(
   bucket: BlobBucket,
   moment: FilesMoment,

@@ -5,24 +5,24 @@ import { isErrno } from '../../system/errors.ts';
 import { SIDE_FILES } from '../../system/no-follow.ts';
 import { ENTRIES_LIMIT } from './lists.ts';
 
-/** Leaves room for the directory in which another machine makes the copy. */
+/** Leaves room for the path of the directory in which another machine makes the copy. */
 const PATH_LIMIT_BYTES = 3_000;
 /** Each directory above an entry holds a descriptor. */
 const DEPTH_LIMIT = 256;
-/** The daemon answers between slices of this many entries. */
+/** The scan yields to the event loop after this many entries. */
 const SLICE = 500;
 
-/** What lies in a tree, without its bytes. */
+/** The metadata of one entry in a tree. */
 export interface Found {
   readonly kind: 'directory' | 'file' | 'link';
   /** As in a list. */
   readonly path: string;
-  /** Without setuid and setgid of a file: on another machine it is another user's. */
+  /** Excludes a file's setuid and setgid bits, because on another machine the file has another owner. */
   readonly mode: number;
   readonly size: number;
   readonly modifiedMs: number;
   readonly fingerprint: string;
-  /** Of a link. */
+  /** The target, if the entry is a symlink. */
   readonly target: string;
 }
 
@@ -30,7 +30,7 @@ export interface ScanOptions {
   /** Stores inside this one, which are left out. */
   readonly inner?: readonly string[];
   readonly signal?: AbortSignal;
-  /** Told before a directory is read. */
+  /** Called before a directory is read. */
   readonly onDirectory?: (directory: SyncPinned, path: string) => void;
 }
 
@@ -42,12 +42,12 @@ export const shown = (path: string): string => Buffer.from(path, 'latin1').toStr
 export const leftOutOf = (inner: readonly string[]): ReadonlySet<string> =>
   new Set(inner.flatMap((path) => ['', ...SIDE_FILES].map((side) => Buffer.from(path + side).toString('latin1'))));
 
-/** Changes with every write. A program can set the time of modification back, but not that of change. */
+/** Changes with every write. A program can set mtime back, but not ctime. */
 export const fingerprintOf = ({ ino, size, mtimeMs, ctimeMs }: Stats): string => `${ino}:${size}:${mtimeMs}:${ctimeMs}`;
 
 /**
- * Every entry, parents first, in the order of the names. Sockets, fifos and devices are left out. A directory is read
- * through its own descriptor, so no link takes its place.
+ * Lists every entry, parents first, sorted by name. Skips sockets, fifos and devices. Reads each directory through its
+ * own descriptor, so that a symlink cannot be swapped in.
  */
 export async function scan(top: SyncPinned, { inner = [], signal, onDirectory }: ScanOptions = {}): Promise<Found[]> {
   const leftOut = leftOutOf(inner);
@@ -72,7 +72,7 @@ export async function scan(top: SyncPinned, { inner = [], signal, onDirectory }:
           if (below?.status.isDirectory() === true) await enter(below, path, depth + 1);
         }
       } catch (error) {
-        // It went, or is a link no more.
+        // The entry was deleted, or is no longer a symlink.
         if (!isErrno(error, 'ENOENT', 'EINVAL')) throw about(path, error);
       }
     }
@@ -91,7 +91,7 @@ export const foundAt = (kind: Found['kind'], path: string, status: Stats, target
   target,
 });
 
-/** Pins an entry through no link; `null` when it is not there. */
+/** Pins an entry without following symlinks. Returns `null` if it does not exist. */
 export function pinBelow(top: SyncPinned, path: string): SyncPinned | null {
   let pinned = pinSync(`${top.path}/.`);
   for (const name of path.split('/')) {
@@ -102,7 +102,7 @@ export function pinBelow(top: SyncPinned, path: string): SyncPinned | null {
   return pinned;
 }
 
-/** The same error, with the entry's path in the place of the descriptor that it was reached through. */
+/** Replaces the descriptor path in an error's message with the entry's path. */
 export function about(path: string, error: unknown): unknown {
   if (error instanceof Error) error.message = error.message.replace(/'\/proc\/self\/fd\/.*'/, () => shown(path));
   return error;

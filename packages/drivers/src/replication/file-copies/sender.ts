@@ -7,7 +7,7 @@ import { leftOutOf } from './scan.ts';
 import type { Uploader, UploadPorts } from './uploader.ts';
 import { Watches } from './watches.ts';
 
-/** `continuous` writes a full list for each change, so it takes only this many files. */
+/** `continuous` writes a full list for each change, so it supports only this many files. */
 export const CONTINUOUS_FILES_LIMIT = 20_000;
 /** Writes that follow the first within this time go into the same list. */
 const GATHER_MS = 250;
@@ -56,7 +56,7 @@ export class FileSender {
     this.#store = store;
   }
 
-  /** Stores the changes soon, so that a release has few left. */
+  /** Uploads the changes soon, so that few are left when the claim is released. */
   hasten(): void {
     if (this.#problem === null && this.#watches?.isWhole !== true) this.#loop.within(UNWATCHED_EVERY_MS);
   }
@@ -68,14 +68,14 @@ export class FileSender {
       stamp,
       position,
       untilMs: untilMs === null ? null : Math.max(untilMs, this.#quietUntilMs()),
-      // A round that is at work is not late: each of its requests has a deadline.
+      // A running round is never overdue, because each of its requests has a deadline.
       ...(isPlanned ? { dueMs: this.#dueMs ?? this.#ports.clock.wallMs() } : {}),
       percent: position === null ? percent : null,
       problem: this.#problem,
     };
   }
 
-  /** The watches have seen no write between the last list and then. */
+  /** The time up to which the watches have seen no write since the last list. */
   #quietUntilMs(): number {
     const isQuiet = this.#watches?.isWhole === true && !this.#isChanged && this.#problem === null;
     return isQuiet ? this.#ports.clock.wallMs() : this.#wasQuietMs;

@@ -15,7 +15,7 @@ import { readSent, writeSent } from './sent.ts';
 /** Larger files are uploaded one at a time, because their parts are held in memory. */
 const SMALL_BYTES = 2 ** 20;
 const SMALL_AT_ONCE = 16;
-/** A file that went before it was read may have been renamed, so the tree is looked at again. */
+/** A file that vanished before it was read may have been renamed, so the tree is rescanned. */
 const PASSES = 3;
 const THIN_EVERY = 16;
 
@@ -41,15 +41,15 @@ export class Uploader {
   /** The newest list that the bucket is known to have. */
   position: number | null = null;
   untilMs: number | null = null;
-  /** Of the bytes that the present round reads. */
+  /** The progress of the current round, by bytes read. */
   percent: number | null = null;
   readonly #ports: UploadPorts;
   readonly #digests: Digests;
   readonly #lists: Lists;
   readonly #contents: StoredContents;
-  /** The last list that was begun; `null` until the bucket was asked. */
+  /** The last list whose write was started. `null` until the bucket has been queried. */
   #last: { readonly position: number; readonly entries: readonly ListEntry[] } | null = null;
-  /** The users whose directories the store has. */
+  /** The users that own the store's directories. */
   readonly #owners = new Set<number>();
 
   constructor(ports: UploadPorts, store: StorePlace, stamp: number, digests: Digests) {
@@ -60,7 +60,10 @@ export class Uploader {
     this.#contents = new StoredContents(ports.bucket, ports.clock, digests);
   }
 
-  /** Goes on after the bucket's newest list. Without one, the source's becomes the first: its blobs are all there. */
+  /**
+   * Continues after the bucket's newest list. If there is none, the source's list becomes the first, since its blobs
+   * are already in the bucket.
+   */
   async resume(store: StorePlace, source: StorePosition | null, signal: AbortSignal): Promise<void> {
     if (this.position !== null || (this.#last !== null && source === null)) return;
     const [newest, sent] = await Promise.all([this.#lists.newest(), readSent(store), this.#digests.load()]);
@@ -76,14 +79,14 @@ export class Uploader {
     else await this.#write(store, position + 1, first, signal);
   }
 
-  /** Stores what has changed, and then a list, unless that would be the same again. Call `resume` first. */
+  /** Uploads the changed files, and then a new list unless it would be identical. Call `resume` first. */
   async round(store: StorePlace, options: RoundOptions): Promise<Round> {
     const last = this.#last;
     if (last === null) throw new TypeError('a round before the bucket was asked');
     const untilMs = this.#ports.clock.wallMs();
     using top = pinDirectory(store.root, store.path);
     await store.requireState?.();
-    // An empty list in its place would make the loss of a disk the newest copy.
+    // Writing an empty list instead would make a lost disk the newest copy.
     if (top === null && last.entries.length > 1) throw new Error('its directory is gone');
     const flaws = new Map<string, string>();
     let entries: readonly (ListEntry | null)[] = [{ kind: 'directory', path: '.', mode: 0o700 }];
@@ -113,7 +116,10 @@ export class Uploader {
     return { position, files: files.length, torn: torn === undefined ? null : shown(torn.path), flaw };
   }
 
-  /** `null` stands for a file that went before it was read. One that may not be read stays as the last list has it. */
+  /**
+   * `null` marks a file that vanished before it was read. A file without read permission keeps its entry from the last
+   * list.
+   */
   async #storeTree(
     top: SyncPinned,
     options: RoundOptions & ScanOptions,
@@ -169,7 +175,7 @@ export class Uploader {
     return entries;
   }
 
-  /** A hard link could have root read, for the program, what the program may not. */
+  /** Through a hard link, the program could make root read a file that the program itself may not read. */
   #refuseForeign({ status }: SyncPinned, path: string): void {
     const isForeign = process.geteuid?.() === 0 && this.#owners.size > 0 && !this.#owners.has(status.uid);
     if (!isForeign || status.nlink <= 1) return;
@@ -186,7 +192,10 @@ export class Uploader {
     if (position % THIN_EVERY === 0) void this.#thin(signal);
   }
 
-  /** Keeps the listing short. The clean-up deletes what this misses, and the lists of old days. */
+  /**
+   * Thins the lists to keep the listing short. The periodic cleanup deletes the rest, including lists from earlier
+   * days.
+   */
   async #thin(signal: AbortSignal): Promise<void> {
     const lists = await this.#lists.all().catch(() => []);
     const retention = { nowMs: lists.at(-1)?.modifiedMs ?? 0, keepMs: Number.POSITIVE_INFINITY };

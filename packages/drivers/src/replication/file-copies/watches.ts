@@ -2,8 +2,8 @@ import { type FSWatcher, watch } from 'node:fs';
 import type { SyncPinned } from '@idunn/kernel/ownership';
 
 /**
- * One inotify watch for each directory that a scan met. It reports writes to files that stay open, too. Close it once
- * the next scan's watches stand, so that no change falls between them.
+ * One inotify watch per directory that a scan visited. Writes to files that stay open are reported too. Close it only
+ * after the next scan's watches are in place, so that no change is missed.
  */
 export class Watches {
   readonly #onChange: (path: string) => void;
@@ -15,7 +15,7 @@ export class Watches {
     this.#onChange = onChange;
   }
 
-  /** False when a directory is not watched: the kernel limits the watches of a user. */
+  /** False if some directory is not watched, because the kernel limits the watches per user. */
   get isWhole(): boolean {
     return this.#isWhole && this.#watchers.length > 0;
   }

@@ -9,9 +9,9 @@ const DEADLINE_MS = 10_000;
 
 export interface Ec2EndOptions {
   readonly clock?: Clock;
-  /** Where the key of the instance's role comes from; EC2's metadata service, unless another is named. */
+  /** The source of the instance role's key. Defaults to EC2's metadata service. */
   readonly metadataUrl?: string;
-  /** That of the member's region, unless another is named. */
+  /** The EC2 API endpoint. Defaults to that of the member's AWS region. */
   readonly endpoint?: string;
 }
 
@@ -34,7 +34,7 @@ export function awsEc2End(options: Ec2EndOptions = {}): MachineEnd {
   };
 }
 
-/** One signed request. The EC2 client of the SDK is many megabytes, for this one call. */
+/** Sends one signed request directly, because the SDK's EC2 client would add many megabytes for this one call. */
 async function describe(instance: Ec2Instance, credentials: BucketKey, options: Ec2EndOptions): Promise<Response> {
   const { region, instanceId } = instance;
   const { clock = systemClock(), endpoint = `https://ec2.${region}.amazonaws.com` } = options;
@@ -56,7 +56,10 @@ async function describe(instance: Ec2Instance, credentials: BucketKey, options: 
 const texts = (xml: string, element: string): string[] =>
   [...xml.matchAll(new RegExp(`<${element}>(.*?)</${element}>`, 'gs'))].map(([, text = '']) => text.trim());
 
-/** Exactly `terminated`, of exactly that instance and account, is a proof. `stopped` and "not found" are none (R4). */
+/**
+ * Only the state `terminated`, for exactly that instance and account, is a proof. `stopped` and "not found" are not
+ * (R4).
+ */
 function judge({ accountId, instanceId }: Ec2Instance, status: number, xml: string): Evidence<'off'> {
   if (status !== 200) return unknown(`EC2 answered ${texts(xml, 'Code')[0] ?? status} for ${instanceId}`);
   const states = texts(xml, 'instanceState').flatMap((state) => texts(state, 'name'));

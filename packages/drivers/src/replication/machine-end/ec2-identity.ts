@@ -27,8 +27,8 @@ export function instanceOf(identity: string): Ec2Instance | null {
 }
 
 /**
- * The account, region and instance of this machine's identity document, which AWS must have signed. The hardware's ids
- * follow, so that a member is known again when `aws-ec2` is set, or taken out, after it joined.
+ * This machine's account, region and instance, from its identity document, which AWS must have signed. Appends the
+ * hardware ids, so that a member is still recognized if `aws-ec2` is enabled or disabled after it joined.
  */
 export async function ec2Identity(options: Ec2IdentityOptions = {}): Promise<Outcome<string>> {
   const { metadataUrl = EC2_METADATA_URL, keys = EC2_KEYS } = options;

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
-/** A member record has room for so many ids. */
+/** Maximum number of ids in a member record. */
 const IDS_LIMIT = 16;
 
 const textOf = (file: string): Promise<string> =>
@@ -12,10 +12,10 @@ const textOf = (file: string): Promise<string> =>
   );
 
 /**
- * One id for each part of the hardware that names itself: network cards, and the board of a small computer. Each is a
- * digest together with the installation's machine id, so a disk in another machine shares none with the original, and
- * a machine with one card replaced still shares some. Only what every user may read counts, so the DMI serials do not.
- * A machine without such a part has the machine id alone. `root` is for tests.
+ * One id for each hardware part with an identifier: network cards, and the board of a single-board computer. Each id is
+ * hashed with the installation's machine id. So the same disk in another machine shares no id, while a machine with one
+ * replaced card still shares some. DMI serials are not used, because not every user can read them. Without such a part,
+ * only the machine id is used. `root` is for tests.
  */
 export async function machineIdentity(root = '/'): Promise<Outcome<string>> {
   const machineId =
@@ -41,7 +41,10 @@ export async function machineIdentity(root = '/'): Promise<Outcome<string>> {
   );
 }
 
-/** Empty for a virtual interface, and for an address that was made up at this boot or set by a program. */
+/**
+ * A card's permanent hardware address. Empty for a virtual interface, and for an address generated at boot or set by a
+ * program.
+ */
 async function burntInAddress(card: string): Promise<string> {
   if ((await readdir(join(card, 'device')).catch(() => null)) === null) return '';
   const isPermanent = (await textOf(join(card, 'addr_assign_type'))) === '0';

@@ -17,7 +17,10 @@ const SHOWN_LIMIT = 200;
 
 const offSchema = z.object({ machine: z.string(), state: z.literal('off') });
 
-/** The operator's program turns a machine off, asks again, and says so. `{machine}` stands for the member's name. */
+/**
+ * Runs the operator's program, which turns a machine off, verifies that, and reports it. `{machine}` is replaced by the
+ * member's name.
+ */
 export function programEnd(command: readonly string[], timers: Timers = systemTimers): MachineEnd {
   return {
     how: 'program',

@@ -5,7 +5,7 @@ import { PathTrust } from '@idunn/kernel/ownership';
 import { onlyThese, withNothing } from '../../system/descriptors.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** The region lets another member ask 70 s after a call began, at the earliest. */
+/** Timeout for the program. The region lets another member call it no earlier than 70 s after this call began. */
 export const COMMAND_LIMIT_MS = 60_000;
 /** In characters. */
 const OUTPUT_LIMIT = 65_536;
@@ -13,7 +13,7 @@ const COMPLAINT_LIMIT = 300;
 
 export type CommandResult = { readonly printed: string } | { readonly failure: string };
 
-/** Runs the operator's program by argv. Only exit status 0 answers what it printed. */
+/** Runs the operator's program by argv. Returns its output only if it exits with status 0. */
 export async function runCommand([program = '', ...words]: readonly string[], timers: Timers): Promise<CommandResult> {
   const untrusted = await new PathTrust().check(program);
   if (untrusted !== null) return { failure: `${program} is not run, because ${untrusted.because}; ${untrusted.mend}` };
@@ -21,7 +21,7 @@ export async function runCommand([program = '', ...words]: readonly string[], ti
     spawn(program, words, {
       cwd: '/',
       env: { PATH, HOME: homedir() },
-      // In a group of its own, so that nothing it started turns a machine off after its time is up.
+      // Use a separate process group, so that none of its children can turn a machine off after the timeout.
       detached: true,
       stdio: onlyThese(['ignore', 'pipe', 'pipe'], nothing),
     }),
@@ -38,7 +38,7 @@ export async function runCommand([program = '', ...words]: readonly string[], ti
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
     } catch {
-      // Nobody is left in its group.
+      // The process group is already empty.
     }
   };
   const withdraw = timers.after(COMMAND_LIMIT_MS, () => giveUp(`did not end within ${COMMAND_LIMIT_MS / 1_000} s`));

@@ -3,7 +3,7 @@ import { createSecureContext, getCACertificates, type SecureContext } from 'node
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
 
-/** The authorities that may sign a store's certificate. Node alone would ignore those that the machine trusts. */
+/** The certificate authorities trusted for a store. By default Node would ignore those that the system trusts. */
 export async function trustedAuthorities(caFile: string | undefined): Promise<Outcome<SecureContext>> {
   if (caFile === undefined) {
     return ok(createSecureContext({ ca: [...getCACertificates('default'), ...getCACertificates('system')] }));

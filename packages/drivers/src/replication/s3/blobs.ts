@@ -20,7 +20,7 @@ import { type S3Connection, STALL_MS } from './connection.ts';
 import { explain, isNoSuchKey, Refused } from './faults.ts';
 
 export interface PartSizes {
-  /** A part is held in memory. S3 takes 10,000 parts, and R2 only equal ones. */
+  /** A part is held in memory. S3 allows 10,000 parts, and R2 requires them to be of equal size. */
   readonly uploadBytes: number;
   /** Small enough that the store answers before the transfer counts as stalled. */
   readonly copyBytes: number;
@@ -55,7 +55,7 @@ export function blobsOf({ blobs: client, location }: S3Connection, sizes: PartSi
       });
       await client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } }));
     } catch (error) {
-      // Parts that stay are billed. The caller does not wait for a store that is away.
+      // Abort the upload, because leftover parts are billed. Do not wait, since the store may be unreachable.
       client.send(new AbortMultipartUploadCommand(upload)).catch(() => {});
       throw error;
     }
@@ -111,7 +111,7 @@ export function blobsOf({ blobs: client, location }: S3Connection, sizes: PartSi
       return outcome(inParts(to, writers), 'copied');
     },
 
-    // One by one: a batch needs a checksum, and stores differ in which they take.
+    // Delete one by one. A batch delete needs a checksum, and stores differ in which checksums they accept.
     remove: (keys) =>
       outcome(
         sideBySide(keys, DELETES_AT_ONCE, async (key) => {

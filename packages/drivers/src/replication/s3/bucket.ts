@@ -11,23 +11,23 @@ import type { BucketSettings } from './settings.ts';
 export interface S3Bucket extends BlobBucket {
   readonly location: BucketLocation;
   /**
-   * Lists, races conditional writes, reads and deletes. `bucket-unreachable` says nothing about the store; every other
-   * refusal names what is wrong with it or with the settings.
+   * Tests listing, racing conditional writes, reading and deleting. `bucket-unreachable` is inconclusive. Every other
+   * refusal names a problem with the store or the settings.
    */
   test(size: RaceSize): Promise<Outcome<RaceSize>>;
-  /** Like `list`, with the refusal that says what to mend. */
+  /** Like `list`, but a failure is a refusal that says what to fix. */
   objects(prefix: string): Promise<Outcome<readonly Listed[]>>;
   /** Closes the connections. */
   close(): void;
 }
 
 export interface BucketLimits {
-  /** Of one request for a record. */
+  /** Timeout of one request for a record. */
   readonly deadlineMs?: number;
   readonly parts?: PartSizes;
 }
 
-/** Checks the URL and the credentials file, and asks nobody. */
+/** Validates the URL and the credentials file. Makes no network request. */
 export async function createBucket(settings: BucketSettings, limits: BucketLimits = {}): Promise<Outcome<S3Bucket>> {
   const connected = await connect(settings);
   if (!connected.ok) return connected;

@@ -6,7 +6,7 @@ import { Refused } from './faults.ts';
 import { type BucketLocation, parseBucketUrl } from './location.ts';
 import { type BucketSettings, readKey } from './settings.ts';
 
-/** How long a transfer may stand still. */
+/** How long a transfer may stall. */
 export const STALL_MS = 30_000;
 const CONNECT_MS = 5_000;
 const KEY_KEPT_MS = 60_000;
@@ -15,15 +15,21 @@ const SDK_MARGIN_MS = 300_000;
 
 export interface S3Connection {
   readonly location: BucketLocation;
-  /** Never repeats a request: the repeat of a conditional write that landed would be refused. */
+  /** Never retries, because retrying a conditional write that succeeded would be refused. */
   readonly records: S3Client;
-  /** Repeats, which is harmless there. It has sockets of its own, so that no upload holds up a claim. */
+  /** Retries, which is harmless for blobs. Has its own sockets, so that no upload delays a claim. */
   readonly blobs: S3Client;
-  /** Ceph matches only a tag without quotes, which AWS and MinIO take too. The race test sets this for other stores. */
+  /**
+   * Whether ETags in conditions are quoted. Ceph matches only unquoted tags, which AWS and MinIO accept too. The race
+   * test sets this for stores that need quotes.
+   */
   quotesTags: boolean;
 }
 
-/** Asks no store. A role's key is fetched with the first request, so a daemon starts while its source is away. */
+/**
+ * Makes no request. A role's key is fetched with the first request, so a daemon can start while the key's source is
+ * unreachable.
+ */
 export async function connect(settings: BucketSettings): Promise<Outcome<S3Connection>> {
   const location = parseBucketUrl(settings.url);
   if (!location.ok) return location;
@@ -39,7 +45,7 @@ export async function connect(settings: BucketSettings): Promise<Outcome<S3Conne
   return ok({ location: location.value, records: client(1), blobs: client(4), quotesTags: false });
 }
 
-/** Reads the key again every minute, so that it can be rotated. The last one serves while no other can be read. */
+/** Rereads the key every minute, so that it can be rotated. If a read fails, the previous key is used. */
 function keyProvider(
   settings: BucketSettings,
   first: BucketKey | null,
@@ -54,7 +60,7 @@ function keyProvider(
   };
 }
 
-/** Every choice is made here, so that no AWS file or variable of the machine changes where a request goes. */
+/** Sets every option explicitly, so that no AWS file or environment variable on the machine can redirect a request. */
 const configurationOf = ({ endpoint, signingRegion, pathStyle }: BucketLocation): S3ClientConfig => ({
   endpoint,
   region: signingRegion,

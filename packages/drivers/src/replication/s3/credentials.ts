@@ -17,7 +17,7 @@ const NAMES = {
 
 type Profile = Map<string, string>;
 
-/** Reads a credentials file that no other user can read. A refusal never holds a byte of it. */
+/** Reads a credentials file, which must not be readable by other users. A refusal never includes any of its content. */
 export async function readCredentialsFile(file: string): Promise<Outcome<BucketKey>> {
   const named = `The bucket's credentials file ${file}`;
   const read = await readSecretFile(await realpath(file).catch(() => file), named);
@@ -73,6 +73,6 @@ const plainName = (name: string): string =>
     .replace(/[^a-z0-9]/g, '')
     .replace(/^(?:aws|s3|r2|scw|minio|litestream)/, '');
 
-/** Without quotes, and without a comment behind it. */
+/** Strips quotes and a trailing comment. */
 const bare = (value: string): string =>
   /^(["'])(.*?)\1(?:\s+[#;].*)?$/.exec(value)?.[2] ?? value.replace(/\s+[#;].*$/, '');

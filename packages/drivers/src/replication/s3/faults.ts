@@ -24,7 +24,7 @@ interface Thrown {
 const thrown = (error: unknown): Thrown => (error instanceof Error ? error : {});
 export const statusOf = (error: unknown): number | undefined => thrown(error).$metadata?.httpStatusCode;
 
-/** Only the store's own word counts: a 404 also comes from a missing bucket, or from a proxy (I10). */
+/** Only the store's `NoSuchKey` counts. A plain 404 may also come from a missing bucket or a proxy (I10). */
 export const isNoSuchKey = (error: unknown): boolean => thrown(error).name === 'NoSuchKey';
 
 const WRONG_REGION = ['AuthorizationHeaderMalformed', 'PermanentRedirect', 'TemporaryRedirect', 'InvalidRegion'];

@@ -1,4 +1,4 @@
-// A door of its own, because the AWS SDK is large: only a fleet with a bucket imports it.
+// A separate entry point, because the AWS SDK is large. Only a fleet with a bucket imports it.
 
 export { type BucketLimits, createBucket, type S3Bucket } from './bucket.ts';
 export { type BucketKey, credentialsText, parseCredentials, readCredentialsFile } from './credentials.ts';

@@ -10,7 +10,7 @@ const ROLES = 'meta-data/iam/security-credentials/';
 
 const answerSchema = z.object({ AccessKeyId: z.string(), SecretAccessKey: z.string(), Token: z.string() });
 
-/** Opens a session of IMDSv2, whose reads share one deadline. It and they throw when there is no answer. */
+/** Opens an IMDSv2 session, whose reads share one deadline. Opening and reading both throw on failure. */
 export async function openMetadata(metadataUrl: string): Promise<(path: string) => Promise<string>> {
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const ask = async (method: string, path: string, headers: Record<string, string>): Promise<string> => {

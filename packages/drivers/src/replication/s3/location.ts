@@ -30,13 +30,13 @@ const PROVIDERS: readonly RegExp[] = [
 const PRIVATE_NAME = /^[^.]+$|\.(?:localhost|local|internal|home\.arpa)$/;
 
 /**
- * Reads a bucket's URL as providers show it: the name in the path or in the host, with or without a prefix.
- * `?region=` says the signing region where the host does not.
+ * Parses a bucket's URL as providers show it: with the name in the path or the host, and with or without a prefix.
+ * `?region=` gives the signing region if the host does not.
  */
 export function parseBucketUrl(given: string): Outcome<BucketLocation> {
   const text = given.trim();
   const url = URL.parse(text.includes('://') ? text : `https://${text}`);
-  // The text is not repeated: a key with a slash in it is what makes such a URL unreadable.
+  // Do not echo the URL. It is typically unparsable because it contains a key with a slash.
   if (url === null) return invalid('cannot be read');
   if (url.username !== '' || url.password !== '') return invalid('holds a key, which belongs in the credentials file');
   const stranger = [...url.searchParams.keys()].find((name) => name !== 'region');
@@ -70,7 +70,7 @@ function located(endpoint: string, names: readonly string[], signingRegion: stri
   if (bucket === undefined) return invalid(`names no bucket: add its name, as in ${endpoint}/NAME`);
   const odd = names.find((name) => !/^[\w.-]+$/.test(name));
   if (odd !== undefined) return invalid(`has "${odd}" in its path: use letters, digits, dots, dashes and underscores`);
-  // AWS wants the name in the host, where its certificate does not cover a name with dots.
+  // AWS wants the bucket's name in the host, but its certificate does not cover names with dots.
   const pathStyle = !AWS.test(new URL(endpoint).hostname) || bucket.includes('.');
   return ok({ endpoint, bucket, prefix: folders.map((folder) => `${folder}/`).join(''), signingRegion, pathStyle });
 }

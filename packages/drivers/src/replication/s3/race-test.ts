@@ -17,7 +17,7 @@ const TRIES = 4;
 /** R2 takes one write a second for each key. */
 const AGAIN_MS = 1_100;
 
-/** Throws unless the store keeps the conditions of writes. `written` gets every key that may exist afterwards. */
+/** Throws unless the store enforces conditional writes. Adds every key that may exist afterwards to `written`. */
 export async function raceTest(
   requests: Requests,
   connection: S3Connection,
@@ -27,7 +27,7 @@ export async function raceTest(
   const unfit = (because: string): Refused =>
     new Refused(refusal('bucket-unfit', `The store at ${connection.location.endpoint} ${because}.`));
 
-  /** Answers the new version, or `null` when every writer was refused. */
+  /** Returns the new version, or `null` if every writer was refused. */
   async function race(key: string, condition: Condition, writers: number): Promise<string | null> {
     const contents = Array.from({ length: writers }, () => randomUUID());
     const unsure = new Set<string>();
@@ -56,7 +56,7 @@ export async function raceTest(
     }
   }
 
-  // A wrong key or a missing bucket is named by one request, not by a crowd.
+  // Send one request first, so that a wrong key or a missing bucket fails once instead of for every writer.
   await patiently(() => requests.list(KEYS.raceTests, '/'), 0);
   for (let round = 0; round < size.rounds; round++) {
     const key = `${KEYS.raceTests}${randomUUID()}`;
@@ -76,7 +76,7 @@ export async function raceTest(
   }
 }
 
-/** An answer that a repeat does not change. Stores answer a race's losers with 409, 429 and 500 too. */
+/** True for an error that a retry would not change. Stores also answer the losers of a race with 409, 429 or 500. */
 function isFinal(error: unknown): boolean {
   const status = statusOf(error) ?? 500;
   return error instanceof Refused || status === 501 || (status < 500 && ![408, 409, 429].includes(status));

@@ -4,7 +4,7 @@ import type { Bucket, Listed } from '@idunn/region';
 import type { S3Connection } from './connection.ts';
 import { explain, isNoSuchKey, statusOf } from './faults.ts';
 
-/** Of one request, with its whole answer. */
+/** Timeout of one request, including its whole response. */
 export const DEADLINE_MS = 5_000;
 const RECORD_LIMIT_BYTES = 16 * 2 ** 20;
 
@@ -42,7 +42,7 @@ export function requestsOf(connection: S3Connection, deadlineMs: number): Reques
       do {
         const command = new ListObjectsV2Command({ Bucket, Prefix: root + prefix, Delimiter, ContinuationToken });
         const page = await connection.records.send(command, inTime());
-        // A web server's page reads as an empty list, and must not count as one (I10).
+        // An ordinary web page parses as an empty listing, and must not count as one (I10).
         if (page.Name === undefined && page.IsTruncated === undefined) {
           throw Object.assign(new Error('no listing'), { name: 'NotS3', $metadata: page.$metadata });
         }
@@ -66,7 +66,7 @@ function versionOf(tag: string | undefined): string {
   return tag.replace(/^W\//, '').replaceAll('"', '');
 }
 
-/** The store said that a write's condition does not hold. A 409 says only that another write was under way. */
+/** True if the store reported that a write's condition failed. A 409 means only that another write was in progress. */
 export const isConditionRefused = (error: unknown): boolean => statusOf(error) === 412 || isNoSuchKey(error);
 
 export function recordsOf(

@@ -7,7 +7,7 @@ export interface BucketSettings {
   readonly credentials: { readonly file: string } | 'instance-role' | BucketKey;
   /** A PEM file of the authorities that are trusted for the store. */
   readonly caFile?: string;
-  /** The metadata service that `instance-role` asks; EC2's otherwise. */
+  /** The metadata service for `instance-role`. Defaults to EC2's. */
   readonly metadataUrl?: string;
 }
 

@@ -10,12 +10,15 @@ import type { AcmeStore } from './store.ts';
 const REQUEST_MS = 30_000;
 const ANSWER_LIMIT_BYTES = 1_048_576;
 const POLL = { firstMs: 250, longestMs: 4_000 };
-/** What one order grants a busy authority. The waits leave half of the order's time limit for the work. */
+/** One order's retry budget for a busy authority. The waits leave half of the order's time limit for the work. */
 const PATIENCE = { repeats: 8, waitMs: 90_000 };
 
 export interface AcmeSession {
   readonly client: Client;
-  /** Reads until the answer is `done`, as slowly as the authority asks. The process's time limit ends it. */
+  /**
+   * Polls until the result is `done`, honouring the authority's Retry-After. The process's time limit bounds the
+   * polling.
+   */
   readonly poll: <T>(read: () => Promise<T>, done: (seen: T) => boolean) => Promise<T>;
 }
 
@@ -31,7 +34,7 @@ export async function connect(
   const { defaults, interceptors } = acme.axios;
   Object.assign(defaults, { timeout: REQUEST_MS, maxContentLength: ANSWER_LIMIT_BYTES, maxRedirects: 0, proxy: false });
   defaults.httpsAgent = new Agent({ keepAlive: true, ...(caFile === null ? {} : { ca: await trusted(caFile) }) });
-  // The library would sleep through a Retry-After of days, and drops a problem's type.
+  // Replace the library's interceptors, which would sleep through a Retry-After of days and drop a problem's type.
   interceptors.request.clear();
   interceptors.response.clear();
   let notBeforeMs: number | null = null;

@@ -9,14 +9,17 @@ const ORDER_LIMIT_MS = 180_000;
 
 /** The certificates that an ACME authority issues, one for each host name. */
 export interface AcmeDriver {
-  /** Every name of which something is stored. */
+  /** Every name that has stored files. */
   names(): Promise<readonly string[]>;
   read(name: string): Promise<NameRecord>;
   /** Stores a new certificate. `cancelled`: the name was removed meanwhile, or the driver closed. */
   order(order: Omit<CertificateOrder, 'state'>): Promise<OrderAnswer | { readonly kind: 'cancelled' }>;
   /** The certificate of a name with its key, as it is stored; `null` when there is none. */
   text(name: string): Promise<string | null>;
-  /** Stores a certificate that another machine obtained, unless the own one lasts as long. Whether it did. */
+  /**
+   * Stores a certificate that another machine obtained, unless the local one is valid at least as long. Returns whether
+   * it was stored.
+   */
   take(name: string, text: string): Promise<boolean>;
   noteFailure(name: string, failure: OrderFailure): Promise<void>;
   /** Ends the name's order, if there is one, and deletes its files. */

@@ -20,9 +20,9 @@ export interface OrderFault {
   readonly notBeforeMs: number | null;
 }
 
-/** The last of the orders that failed in a row. */
+/** The last of a series of consecutive failed orders. */
 export interface OrderFailure extends OrderFault {
-  /** Of the authority that was asked; empty where the fleet names none. */
+  /** The directory URL of the authority that was asked. Empty if the fleet names none. */
   readonly directory: string;
   readonly atMs: number;
   readonly count: number;
@@ -33,15 +33,15 @@ export interface IssuedCertificate {
   readonly serial: string;
   readonly validFromMs: number;
   readonly expiresAtMs: number;
-  /** How it was obtained; `null` of a file that somebody else put there. */
+  /** How the certificate was obtained. `null` for a file that Idunn did not write. */
   readonly origin: { readonly directory: string; readonly challenge: ChallengeType; readonly atMs: number } | null;
 }
 
-/** What the state directory holds of one host name. */
+/** What the state directory stores for one host name. */
 export interface NameRecord {
   readonly certificate: IssuedCertificate | null;
   readonly failure: OrderFailure | null;
-  /** The directory at which an order was placed and not completed. */
+  /** The ACME directory URL of an order that was placed but not completed. */
   readonly openOrder: string | null;
 }
 

@@ -8,9 +8,9 @@ import type { CertificateOrder, ChallengeType } from './model.ts';
 import { causeOf, OrderError, problemOf, validationText } from './problems.ts';
 import { AcmeStore, certificateIn, certificateText, type OpenOrder } from './store.ts';
 
-/** A common name holds no more (RFC 5280, A.1). */
+/** Maximum length of a common name (RFC 5280, A.1). */
 const COMMON_NAME_LIMIT = 64;
-/** No other challenge can mend these. */
+/** Problems with the name itself, which another challenge type cannot fix. */
 const OF_THE_NAME = new Set(['dns', 'caa']);
 
 interface Work extends AcmeSession {
@@ -58,7 +58,7 @@ async function resume({ client, store, asked }: Work): Promise<Placed | null> {
     const order = await client.getOrder({ url: open.url } as Order);
     return order.status === 'invalid' ? null : { open, order };
   } catch (error) {
-    // The authority has forgotten it.
+    // The authority no longer knows the order.
     if (error instanceof OrderError && error.fault.code === 'certificate-refused') return null;
     throw error;
   }
@@ -71,7 +71,7 @@ async function place({ client, store, asked }: Work, challenge: ChallengeType): 
   return { open, order };
 }
 
-/** `null` once the authority accepts the name as ours. */
+/** Returns `null` once the authority has validated the name. */
 async function validate(work: Work, order: Order, type: ChallengeType): Promise<{ readonly problem: unknown } | null> {
   const { client, store, asked, poll } = work;
   const read = async (): Promise<Authorization | undefined> => (await client.getAuthorizations(order))[0];
@@ -116,7 +116,7 @@ async function collect({ client, store, asked, clock, poll }: Work, open: OpenOr
     const subject = name.length <= COMMON_NAME_LIMIT ? { commonName: name } : {};
     const [, request] = await acme.crypto.createCsr({ ...subject, altNames: [name] }, open.key);
     await client.finalizeOrder(order, request).catch(async (error: unknown) => {
-      // A busy authority may have taken the request before its answer failed. It then refuses the repeat.
+      // A busy authority may have accepted the request although its response failed. It then refuses the retry.
       const isRefused = error instanceof OrderError && error.fault.code === 'certificate-refused';
       if (!isRefused || (await settled()).status !== 'valid') throw error;
     });

@@ -1,14 +1,14 @@
 import type { OrderFault } from './model.ts';
 
 const HOUR_MS = 3_600_000;
-/** The longest window of Let's Encrypt's limits. A longer wait is taken for a mistake. */
+/** The longest window of Let's Encrypt's rate limits. A longer wait is treated as a mistake. */
 const LONGEST_WAIT_MS = 168 * HOUR_MS;
-/** Let's Encrypt asks for a minute with every 500. */
+/** Let's Encrypt asks for a one-minute wait with every 500 response. */
 const BUSY = { usualMs: 2_000, longestMs: 60_000 };
 /** Room for the signed link by which Let's Encrypt lets a paused name be ordered again. */
 const DETAIL_LIMIT = 1_000;
 
-/** Ends an order with what the operator is told. */
+/** Aborts an order, with a message for the operator. */
 export class OrderError extends Error {
   readonly fault: OrderFault;
 
@@ -18,7 +18,7 @@ export class OrderError extends Error {
   }
 }
 
-/** A problem document (RFC 8555, 6.7) as far as it is one. Its words go to terminals and notifiers. */
+/** Leniently parses a problem document (RFC 8555, 6.7). Sanitizes its text, which goes to terminals and notifiers. */
 export function problemOf(document: unknown): { readonly type: string; readonly detail: string } {
   const { type, detail } = (typeof document === 'object' && document !== null ? document : {}) as Record<
     string,
@@ -42,7 +42,7 @@ export function retryAfterMs(header: unknown, nowMs: number): number | null {
 export function errorOfAnswer(status: number, document: unknown, retryAfter: unknown, nowMs: number): OrderError {
   const { type, detail } = problemOf(document);
   const notBeforeMs = retryAfterMs(retryAfter, nowMs);
-  // Let's Encrypt gives the same type to a 503, with which it sheds load. No limit is used up then.
+  // Let's Encrypt also uses `rateLimited` for a 503 that sheds load. No rate limit is exhausted in that case.
   if (status === 429 || (type === 'rateLimited' && status < 500)) {
     const reason = `The authority limits orders: ${detail}.`;
     return new OrderError('certificate-rate-limited', reason, notBeforeMs ?? nowMs + HOUR_MS);
@@ -71,7 +71,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   caa: 'has a CAA record that excludes this authority',
 };
 
-/** The type of a failed validation. Pebble files a name that does not resolve under other types. */
+/** The problem type of a failed validation. Pebble reports an unresolvable name under other types. */
 export function causeOf(document: unknown): string {
   const { type, detail } = problemOf(document);
   return /could not resolve/i.test(detail) ? 'dns' : type;

@@ -22,7 +22,7 @@ const openOrderSchema = z.object({ directory: z.string(), url: z.string(), key: 
 /** An order that was placed and whose certificate is not stored yet. */
 export type OpenOrder = z.infer<typeof openOrderSchema>;
 
-/** Tells a full or damaged disk from a fault of the authority. */
+/** Distinguishes a full or damaged disk from a failure of the authority. */
 export class NotStored extends Error {}
 
 /** The files of ACME in a state directory. Each is replaced whole, and only the daemon's user can read it. */
@@ -81,7 +81,7 @@ export class AcmeStore {
   }
 }
 
-/** Readers of PEM skip the first line, so the origin is replaced together with the certificate. */
+/** The origin is stored in the first line, which PEM readers skip. So it is replaced together with the certificate. */
 export const certificateText = (origin: NonNullable<IssuedCertificate['origin']>, key: string, chain: string): string =>
   `# ${JSON.stringify(origin)}\n${key}${chain}`;
 

@@ -7,8 +7,8 @@ import { endpointsOf } from './table.ts';
 export type MembershipPort = Pick<RoutePort, 'read' | 'stage' | 'publish' | 'remove'>;
 
 /**
- * Ties a route's allows to its membership, whoever carries it. A firewall that cannot be written holds no handover or
- * restart up: the route then reads as not allowed, and the keeper tries on.
+ * Keeps a route's firewall allows in step with its membership, for any route driver. A failed firewall write delays no
+ * handover or restart: the route then reads as not allowed, and the keeper retries.
  */
 export function allowing(port: MembershipPort, keeper: FirewallKeeper): MembershipPort {
   /** The newest stage of each route. Every daemon stages before it publishes, so this need not be durable. */
@@ -28,14 +28,15 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
       return seen({ ...served.value, firewall: keeper.fault?.reason ?? true });
     },
     async stage(target, contract, members) {
-      // The router refuses a field that it does not act on.
+      // The router refuses fields that it does not use.
       const { firewall: _, ...carried } = contract;
       const staged = await port.stage(target, carried, members);
       if (!staged.ok) return staged;
       const { name } = contract;
       stages.set(name, { stage: staged.value.stage, endpoints: members.length === 0 ? [] : endpointsOf(contract) });
       if (members.length > 0 || keeper.allowedFor(name).length === 0) return staged;
-      // This voids a first publication that never took effect, and no empty one follows.
+      // This empty stage cancels a first publication that never took effect. No empty publication follows, so withdraw
+      // the allows here.
       const served = await port.read(name);
       if (served.kind === 'unknown' || (served.kind === 'seen' && served.value.members.length > 0)) return staged;
       const withdrawn = await withdraw(name);
@@ -43,7 +44,7 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
     },
     async publish(staged) {
       const [route, found] = [...stages].find(([, { stage }]) => stage === staged.stage) ?? [];
-      // First the record: a daemon that finds the route published does not publish it again.
+      // Record the allows first, because a daemon that finds the route published does not publish it again.
       const changed =
         route === undefined || found === undefined ? ok(false) : await keeper.record(route, found.endpoints);
       if (!changed.ok) return changed;
@@ -54,7 +55,7 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
       stages.delete(route);
       const withdrawn = await withdraw(route);
       if (!withdrawn.ok) return withdrawn;
-      // Once the last route is removed, the fleet may go, and nobody would try on.
+      // Refuse if the firewall failed on the last route. The fleet may then be removed, and nothing would retry.
       if (keeper.fault !== null && Object.keys(keeper.allows).length === 0) return refused(keeper.fault);
       return port.remove(route);
     },

@@ -9,7 +9,7 @@ import { Turns } from '../../system/turns.ts';
 import type { Nft } from './nft.ts';
 import { type Allows, replaceTable, tableOf } from './table.ts';
 
-/** So long a flush keeps new connections out, at most. A client repeats its SYN for longer. */
+/** The longest time that a flushed table blocks new connections. A client retries its SYN for longer than this. */
 const RECONCILE_MS = 2_000;
 
 const endpoint = z.object({ host: z.union([z.ipv4(), z.ipv6()]), port: z.int() });
@@ -17,19 +17,19 @@ const recorded = z.object({ schema: z.literal('idunn.firewall/v1'), allows: z.re
 
 export interface FirewallOptions {
   readonly fleet: string;
-  /** The allows. It exists for as long as the table may. */
+  /** The file that records the allows. It exists for as long as the table may exist. */
   readonly file: string;
   readonly nft: Nft;
   readonly timers: Timers;
   readonly log: (text: string) => void;
 }
 
-/** Keeps Idunn's table as the record says, over flushes and reboots. */
+/** Keeps Idunn's nftables table equal to the record, across flushes and reboots. */
 export class FirewallKeeper {
   readonly #options: FirewallOptions;
   readonly #turns = new Turns();
   #allows: Allows = {};
-  /** How nft listed the table once it was written; `null`: it has to be written. */
+  /** The table as nft listed it after the last write. `null` if it must be written. */
   #listing: string | null = null;
   #fault: Refusal | null = null;
   #cancelTimer: (() => void) | null = null;
@@ -39,7 +39,7 @@ export class FirewallKeeper {
     this.#options = options;
   }
 
-  /** Why the table is not as recorded; `null`: it is. */
+  /** Why the table differs from the record, or `null` if it matches. */
   get fault(): Refusal | null {
     return this.#fault;
   }
@@ -60,7 +60,7 @@ export class FirewallKeeper {
     await this.reconcile();
   }
 
-  /** Durable before the table changes (I6). Answers whether anything is new. */
+  /** Records the allows durably before the table changes (I6). Returns whether they changed. */
   record(route: string, endpoints: readonly ListenAddress[]): Promise<Outcome<boolean>> {
     if (isDeepStrictEqual(this.allowedFor(route), endpoints)) return Promise.resolve(ok(false));
     return this.#turns.take('', async () => {
@@ -81,7 +81,7 @@ export class FirewallKeeper {
     return (Object.hasOwn(this.#allows, route) ? this.#allows[route] : undefined) ?? [];
   }
 
-  /** Writes the table where it differs, and looks again for as long as there is something to keep. */
+  /** Rewrites the table if it differs, and keeps polling while there is anything to maintain. */
   reconcile(): Promise<void> {
     return this.#turns.take('', async () => {
       const kept = await this.#keep();
@@ -92,7 +92,7 @@ export class FirewallKeeper {
     });
   }
 
-  /** The table stays: the routes serve on without the daemon. */
+  /** Leaves the table in place, because the routes keep serving without the daemon. */
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -110,7 +110,7 @@ export class FirewallKeeper {
     const written = await nft(['--', ...replaceTable(fleet, this.#allows)]);
     if (!written.ok) return written;
     if (Object.keys(this.#allows).length === 0) {
-      // A file that stays only has the next daemon delete the table again.
+      // If the file stays, the next daemon merely deletes the table again.
       await removeTree(file).catch(() => undefined);
       return ok('gone');
     }

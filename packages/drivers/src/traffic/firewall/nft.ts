@@ -8,7 +8,7 @@ const PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin';
 const NOT_INSTALLED = 'The program nft is not installed.';
 const LIMITS = { timeout: 10_000, killSignal: 'SIGKILL', maxBuffer: 64 * 1_024 * 1_024 } as const;
 
-/** Runs nft with these words, and answers what it printed. */
+/** Runs nft with these arguments, and returns its output. */
 export type Nft = (words: readonly string[]) => Promise<Outcome<string>>;
 
 export const runNft: Nft = (words) =>

@@ -9,7 +9,7 @@ type Tree = { readonly [key: string]: unknown };
 type Packet = Readonly<Record<string, string | number>>;
 type End = 'accept' | 'drop' | 'return';
 
-/** What a chain of another table does to the packet, where it may drop it. */
+/** A chain of another table that may drop the packet. */
 export interface DroppingChain {
   /** Family, table and chain, as nft takes them. */
   readonly chain: string;
@@ -36,7 +36,7 @@ export function obstaclesTo(listing: string, { host, port }: ListenAddress): rea
   });
 }
 
-/** Every way in which the chain can end. The kernel allows no loop of chains. */
+/** All possible outcomes of the chain. The kernel allows no cycles between chains. */
 function follow(rules: Map<string, Tree[]>, chain: string, packet: Packet, known: Map<string, Set<End>>): Set<End> {
   const ends = new Set<End>();
   for (const rule of rules.get(chain) ?? []) {
@@ -64,7 +64,7 @@ function verdictOf(last: Tree): End | { readonly target: unknown; readonly comes
   return jump === undefined ? null : { target: tree(jump)['target'], comesBack: 'jump' in last };
 }
 
-/** A verdict map is the verdict that the packet selects, where that is certain. */
+/** Replaces a verdict map with the verdict that the packet selects, if that is certain. */
 function withoutMap(statement: Tree, packet: Packet): readonly Tree[] {
   if (!('vmap' in statement)) return [statement];
   const { key, data } = tree(statement['vmap']);
@@ -75,7 +75,7 @@ function withoutMap(statement: Tree, packet: Packet): readonly Tree[] {
   return [{ match }, compare(match, packet) === true ? tree(verdict) : { anyVerdict: null }];
 }
 
-/** `null`: it depends. */
+/** Returns `null` if the result cannot be determined. */
 function holds(statement: Tree, packet: Packet): boolean | null {
   if ('match' in statement) return compare(tree(statement['match']), packet);
   const { type, name } = tree(statement['xt']);

@@ -19,7 +19,7 @@ export const tableOf = (fleet: string): string => `idunn-${fleet}`;
 export const endpointsOf = ({ firewall, listen, redirect }: RouteContract): readonly ListenAddress[] =>
   firewall === true ? [listen, ...(redirect === null ? [] : [redirect])] : [];
 
-/** Commands that replace the table in one transaction. Without an allow there is no table. */
+/** Commands that replace the table in one transaction. With no allows, they only delete the table. */
 export function replaceTable(fleet: string, allows: Allows): readonly string[] {
   const table = `inet ${tableOf(fleet)}`;
   const rules = Object.entries(allows).flatMap(([route, endpoints]) =>

@@ -6,8 +6,8 @@ import { isErrno } from '../../system/errors.ts';
 import { nobodyListens } from '../proxies/listening.ts';
 
 /**
- * What `haproxy -c` does not see. An address that cannot be bound would keep all of HAProxy from starting, and one of
- * the operator's own frontends would be shared without a word (F26).
+ * Checks what `haproxy -c` cannot. An address that cannot be bound would keep all of HAProxy from starting. An address
+ * of one of the operator's own frontends would be shared silently (F26).
  */
 export async function admitContract(
   contract: RouteContract,
@@ -33,7 +33,9 @@ const tryListening = ({ host, port }: ListenAddress): Promise<Error | null> =>
     server.once('error', resolve).listen({ host, port }, () => server.close(() => resolve(null)));
   });
 
-/** Whether HAProxy is stopped. A missing master socket does not prove that: it may be named wrongly (I10). */
+/**
+ * Whether HAProxy is stopped. A missing master socket does not prove that, because its path may be misconfigured (I10).
+ */
 export async function isOff({ listen }: RouteContract, asked: Outcome<unknown>): Promise<boolean> {
   if (asked.ok || asked.refusal.code !== 'haproxy-not-running') return false;
   return nobodyListens(listen);

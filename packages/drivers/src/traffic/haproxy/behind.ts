@@ -9,17 +9,17 @@ import { shortDigest } from './names.ts';
 export interface BehindOptions {
   readonly router: RoutePort;
   readonly port: number;
-  /** Tells this fleet from others on the machine. */
+  /** Distinguishes this fleet from others on the machine. */
   readonly directory: string;
 }
 
 /**
- * The routes of a region. Only routers know the homes, hold through a move and trust each other, so HAProxy's one
- * server for such a route is this machine's router, on a loopback address of the route's own. HAProxy keeps the
- * public address, TLS, names and prefixes. Other routes are left to HAProxy alone.
+ * Adds a region's routes to the HAProxy driver. Only routers know the homes, hold requests during a move, and trust
+ * each other. So HAProxy's only server for such a route is this machine's router, on a loopback address unique to the
+ * route. HAProxy keeps the public address, TLS, names and prefixes. Other routes use HAProxy alone.
  */
 export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: BehindOptions): ProxyDriver {
-  /** Services that the region passes on from here, whether or not this machine has run them. */
+  /** The services whose traffic the region forwards from this machine, whether or not they have run here. */
   const edges = new Set<string>();
   const servedOf = (route: string): Snapshot | null =>
     haproxy.records().find((one) => one.route === route)?.served ?? null;
@@ -37,7 +37,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
     return { ...kept, ...plain, listen: addressOf(contract.name) };
   }
 
-  /** `null`: HAProxy serves it so already. */
+  /** Returns `null` if HAProxy already serves the route this way. */
   async function stageFront(target: string, contract: RouteContract): Promise<Outcome<Staged | null>> {
     const incarnation = `${target}@${digestJson('router')}` as const;
     const isRecorded = shortDigest(servedOf(contract.name)?.contract ?? null) === shortDigest(contract);
@@ -48,7 +48,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
 
   const region: RegionFront = {
     async open(service, contract) {
-      // A target of this machine that is not in the region keeps its route (F9).
+      // A local target that is not in the region keeps its route (F9).
       if (servedOf(contract.name) !== null && !isBehind(contract.name)) return ok(inner(contract));
       edges.add(service);
       const staged = await stageFront(service, contract);
@@ -82,7 +82,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
       if (front === undefined) {
         const record = haproxy.records().find((one) => one.staged?.stage === stage && isBehind(one.route));
         const published = await haproxy.publish(staged);
-        // Its service has left the region.
+        // The route's service has left the region.
         if (published.ok && record !== undefined) await router.remove(record.route);
         return published;
       }
@@ -100,7 +100,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
     async observe(route, path, host) {
       const front = await haproxy.observe(route, path, host);
       if (front.kind !== 'seen' || !isBehind(route)) return front;
-      // HAProxy was seen to reach the router, which alone can say whom it asks.
+      // This shows that HAProxy reaches the router. Only the router can say which member answers.
       const back = await router.observe(route, path, nameToAsk(servedOf(route)?.contract.names ?? []) ?? host);
       return back.kind === 'absent' ? unknown('the router has no such route') : back;
     },

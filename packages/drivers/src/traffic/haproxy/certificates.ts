@@ -8,11 +8,11 @@ import { type HaproxyContext, linkOf } from './names.ts';
 
 export interface LoadedCertificate {
   readonly state: CertificateState;
-  /** Its files hold another pair, which could be served. */
+  /** True if the certificate's files now contain a different, usable pair. */
   readonly isRenewed: boolean;
 }
 
-/** The certificates in a worker's memory, beside what their files hold now. */
+/** The certificates in a worker's memory, compared with the current contents of their files. */
 export async function certificatesOf(
   context: HaproxyContext,
   master: Master,

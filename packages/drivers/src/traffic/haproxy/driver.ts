@@ -28,24 +28,27 @@ import { openTowards, Switches } from './switches.ts';
 
 export interface HaproxyDriver extends ProxyDriver {
   drain: NonNullable<RoutePort['drain']>;
-  /** What is on record, without asking HAProxy. */
+  /** The recorded routes, without asking HAProxy. */
   records(): readonly RouteRecord[];
-  /** Reloads HAProxy if a certificate's files hold another pair than it serves. It is done every minute. */
+  /** Reloads HAProxy if a certificate's files differ from the pair that it serves. Runs every minute. */
   renew(): Promise<void>;
 }
 
-/** Before a reload, answers close their connections for this long: the reload would close them under a request. */
+/**
+ * For this long before a reload, responses close their connections. The reload would otherwise close them during a
+ * request.
+ */
 const CLOSING_MS = 100;
-/** How long a reload waits for the hold of another route, before it is asked for again. */
+/** How long a reload waits for another route's hold to end, before the caller must retry. */
 const CALM = { withinMs: 2_000, everyMs: 20 };
 const RENEW_MS = 60_000;
-/** After a mending that failed. Each one may reload all of the operator's HAProxy. */
+/** Delay after a failed repair, because each attempt may reload all of the operator's HAProxy. */
 const MEND_AGAIN_MS = 30_000;
 
 const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
   outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
 
-/** A target can be taken down, and given to another driver, while HAProxy is stopped. */
+/** A target can be taken down, and moved to another driver, while HAProxy is stopped. */
 const isEmptyAndOff = async ({ contract, members }: Snapshot, asked: Outcome<unknown>): Promise<boolean> =>
   members.length === 0 && isOff(contract, asked);
 
@@ -56,13 +59,13 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   const master = new Master(context.socket, timers);
   const switches = new Switches(context, master, options);
   const turns = new Turns();
-  /** By route and incarnation: withdraws the cut at the end of its drain. */
+  /** By route and incarnation: the timer that cuts the remaining connections at the end of a drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
   let kept = readBook(file);
   let mendAtMs = 0;
   let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
 
-  /** One at a time, so that nobody meets a reload or half a switch of ours. */
+  /** Serializes operations, so that none sees our own reload or a half-finished switch. */
   const inTurn = <T>(act: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
       if (!kept.ok) kept = readBook(file);
@@ -81,7 +84,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return processes.ok ? act(processes.value.current) : processes;
   }
 
-  /** Whether the worker runs what the book renders, but for the servers. */
+  /** Whether the worker runs the configuration rendered from the recorded routes, ignoring the servers. */
   async function isLoaded(worker: number, book: ProxyRoutes): Promise<Outcome<boolean>> {
     const shape = await master.variables(worker, `proc.${stemOf(context)}_shape`);
     const served = servedIn(book);
@@ -100,7 +103,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       : refused(refusal('haproxy-not-reloaded', `HAProxy does not read ${context.directory}.`));
   }
 
-  /** A change that needs a reload lets the switches of other routes finish first. */
+  /** A change that needs a reload waits for the switches of other routes to finish. */
   async function whenCalm<T>(change: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     for (let waitedMs = 0; ; waitedMs += CALM.everyMs) {
       const changed = await inTurn(change);
@@ -109,7 +112,10 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     }
   }
 
-  /** HAProxy's processes, and whether the book needs a reload. An edited file may have been loaded, so it does. */
+  /**
+   * HAProxy's processes, and whether the recorded routes need a reload. An edited file always needs one, because it may
+   * have been loaded.
+   */
   async function survey(book: ProxyRoutes, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
     const processes = await master.processes();
     if (!processes.ok) return processes;
@@ -121,25 +127,28 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return ok({ ...processes.value, isDue });
   }
 
-  /** Record, file, running worker, reload: wherever the daemon dies, a restart of HAProxy loses nothing (I6). */
+  /**
+   * Updates the record, the file and the running worker, then reloads. In this order, an HAProxy restart loses nothing,
+   * wherever the daemon crashes (I6).
+   */
   async function publish(before: ProxyRoutes, staged: Staged): Promise<Outcome<'published'>> {
     const change = withPublished(before, staged);
     if (!change.ok) return change;
     const { book, snapshot } = change.value;
     const route = snapshot.contract.name;
     const running = await survey(book, route);
-    // One that is down comes up with the new member.
+    // If HAProxy is down, still write the files, so that it starts with the new member.
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
     const written = await write(book);
     if (!written.ok) return written;
     if (!running.ok) return (await isEmptyAndOff(snapshot, running)) ? ok('published') : running;
     const { current, isDue } = running.value;
-    // Before a reload too: the requests that this worker holds stay with it.
+    // Flip even if a reload follows, because the requests that this worker holds stay with it.
     const flipped = await switches.flip(current, snapshot);
     if (!flipped.ok) return flipped;
     const reloaded = isDue ? await reload(running.value, book) : null;
     if (reloaded?.ok !== false) return ok('published');
-    // A file that HAProxy would not load must not wait for its next start.
+    // Roll back, so that a file that HAProxy refused cannot break its next start.
     await write(before);
     await switches.flip(current, recordOf(before, route)?.served ?? { ...snapshot, members: [] });
     return reloaded;
@@ -150,7 +159,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return written.ok ? writeFiles(context, book) : written;
   }
 
-  /** The record goes last, because it is how the next daemon knows that the route is HAProxy's. */
+  /** Deletes the record last, because it tells the next daemon that the route belongs to HAProxy. */
   async function remove(before: ProxyRoutes, route: string): Promise<Outcome<'removed'>> {
     const record = recordOf(before, route);
     if (record === undefined) return ok('removed');
@@ -182,7 +191,10 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       }),
     );
 
-  /** Publishes again what is on record, after a death or a deleted file. An edit and a switch are left alone (I9). */
+  /**
+   * Republishes the recorded route, after a crash or a deleted file. Does nothing if the file was edited or a switch is
+   * in progress (I9).
+   */
   async function mend(book: ProxyRoutes, route: string): Promise<Outcome<string>> {
     const served = recordOf(book, route)?.served ?? null;
     const isLeft = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
@@ -236,7 +248,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         const { book, snapshot } = change.value;
         const staged = { stage: snapshot.stage, generation: snapshot.generation };
         const { served = null, staged: earlier = null } = recordOf(before, contract.name) ?? {};
-        // Only a new build waits for a person: a service is always brought back, or taken down (I9).
+        // An edited file blocks only a new build. A service can always be restarted or taken down (I9).
         const isNew = members.some(
           ({ incarnation }) => !served?.members.some((one) => one.incarnation === incarnation),
         );
@@ -289,7 +301,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         cuts.set(key, { atMs, withdraw: timers.after(withinMs, cut) });
       }
       return open(route, incarnation).then((count) => {
-        // The same build may come back and leave again, with a drain of its own.
+        // Cancel the cut once drained, because the same build may return and later need a new drain.
         if (count.kind !== 'seen' || count.value > 0) return count;
         cuts.get(key)?.withdraw();
         cuts.delete(key);

@@ -7,7 +7,7 @@ interface Tenant {
   readonly place: RouteAddress;
 }
 
-/** The path is the prefix, or lies beneath it. */
+/** A condition that matches if the path equals the prefix or is below it. */
 export const under = (prefix: string, path = 'path'): string => `{ ${path},concat(/) -m beg ${prefix}/ }`;
 
 /** One frontend for each address, which the routes on it share. */
@@ -58,7 +58,7 @@ function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly
   ];
 }
 
-/** Each name with the condition that takes it: exact names first, then those with `*.`, then the rest. */
+/** Each name with the condition that matches it: exact names first, then `*.` wildcards, then the catch-all. */
 function byName(tenants: readonly Tenant[], scope: string): readonly (readonly [string, readonly Tenant[]])[] {
   const namesOf = ({ place }: Tenant): readonly string[] => (place.names.length === 0 ? [''] : place.names);
   const rank = (name: string): number => (name === '' ? 2 : name.startsWith('*') ? 1 : 0);
@@ -80,10 +80,13 @@ const redirects = (tenants: readonly Tenant[]): readonly string[] => [
   'http-request return status 421',
 ];
 
-/** The path as the most lenient service would read it. One that cannot be decoded has no reading. */
+/** The path as the most lenient service would normalize it. An undecodable path leaves the variable unset. */
 const READING = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
 
-/** The name first, then the longest prefix. A path that a service could take for another route's is refused. */
+/**
+ * Selects the backend by name, then by longest prefix. Refuses a path that a service could interpret as another
+ * route's.
+ */
 function choices(context: HaproxyContext, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
   const own = (status: number): string => `use_backend idunn:${context.fleet}::${status}`;
   const rules = byName(tenants, scope).flatMap(([named, sharing]) => {
@@ -110,7 +113,7 @@ function choices(context: HaproxyContext, tenants: readonly Tenant[], scope: 'se
   return [...(hasPrefixes ? prepare : []), ...rules, own(421)];
 }
 
-/** What a frontend answers by itself. */
+/** The backends for the error responses that a frontend generates itself. */
 export const ownAnswers = ({ fleet }: HaproxyContext): readonly (readonly string[])[] =>
   [400, 404, 421].map((status) => [
     `backend idunn:${fleet}::${status}`,

@@ -55,7 +55,10 @@ export class Master {
     });
   }
 
-  /** The servers of a backend, and its own row `BACKEND`. None if the worker has no such backend, or has ended. */
+  /**
+   * The rows of a backend's servers, plus its own `BACKEND` row. Empty if the worker has no such backend, or has
+   * exited.
+   */
   async stat(worker: number, backend: string): Promise<Outcome<readonly StatRow[]>> {
     const said = await this.tell(worker, `show stat ${backend} 6 -1`);
     if (!said.ok) return said;
@@ -66,7 +69,7 @@ export class Master {
     return ok(rows.map((row) => Object.fromEntries(row.split(',').map((value, index) => [columns[index], value]))));
   }
 
-  /** `undefined` of a variable that the worker does not have. */
+  /** A variable that the worker does not have is `undefined`. */
   async variables(worker: number, ...names: readonly string[]): Promise<Outcome<readonly (string | undefined)[]>> {
     const said = await this.tell(worker, ...names.map((name) => `get var ${name}`));
     if (!said.ok) return said;
@@ -78,13 +81,13 @@ export class Master {
     return ok(names.map((name) => values.get(name)));
   }
 
-  /** Answers once a new worker serves, or the master has kept the one before. */
+  /** Resolves once a new worker serves, or the master has kept the old one. */
   async reload(before: Processes): Promise<Outcome<Processes>> {
-    // HAProxy 2.6 closes this connection without an answer, so only its processes tell what came of it. In 3.2 only the
-    // answer tells of a failure: the count of failed reloads stays 0.
+    // HAProxy 2.6 closes this connection without a reply, so only its process list shows the result. In 3.2 only the
+    // reply shows a failure, because the count of failed reloads stays 0.
     const answer = await this.#ask('reload', RELOAD_MS);
     if (answer.ok && answer.value.startsWith('Success=0')) return notReloaded(answer.value);
-    // A silent master makes each look last seconds.
+    // Use a timer, because each poll takes seconds if the master is unresponsive.
     const overdue = new AbortController();
     using limit = new DisposableStack();
     limit.defer(this.#timers.after(RELOAD_MS, () => overdue.abort()));

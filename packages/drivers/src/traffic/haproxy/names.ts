@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { RouteMember } from '@idunn/authority';
 import type { HaproxySettings, RouteTls } from '@idunn/release';
 
-/** One fleet's share of a HAProxy. Several fleets may use the same. */
+/** One fleet's part of a HAProxy. Several fleets may share one HAProxy. */
 export interface HaproxyContext extends HaproxySettings {
   readonly fleet: string;
 }
@@ -20,23 +20,23 @@ export const linkOf = (context: HaproxyContext, pair: RouteTls['certificates'][n
 
 export const backendOf = ({ fleet }: HaproxyContext, route: string): string => `idunn:${fleet}:${route}`;
 
-/** What the names of the fleet's variables and Lua actions begin with; a variable's name may have no hyphen. */
+/** The prefix of the fleet's variables and Lua actions. A variable's name may not contain a hyphen. */
 export const stemOf = ({ fleet }: HaproxyContext): string => `idunn_${shortDigest(fleet)}`;
 
-/** What the names of one route's variables begin with. */
+/** The prefix of one route's variables. */
 export const variablesOf = ({ fleet }: HaproxyContext, route: string): string =>
   `proc.idunn_${shortDigest([fleet, route])}`;
 
-/** A server is one activation, and its name says which. So HAProxy itself tells whom it serves. */
+/** Each activation has its own server, named after it. So HAProxy itself reports which activation it serves. */
 export const serverOf = ({ activation, incarnation }: RouteMember): string =>
   `${activation}:${incarnation.replace('@', ':')}`;
 
-/** `null` of a server that Idunn did not name. */
+/** Returns `null` for a server that Idunn did not name. */
 export function launchOf(server: string): Omit<RouteMember, 'backend'> | null {
   const [, activation, target, hex] = /^([^:]+):([^:]+):sha256:([0-9a-f]{64})$/.exec(server) ?? [];
   if (activation === undefined) return null;
   return { incarnation: `${target}@sha256:${hex}` as RouteMember['incarnation'], activation };
 }
 
-/** In the answer to an observation: the server that gave it. */
+/** The response header that names the server that answered an observation. */
 export const MEMBER_HEADER = 'idunn-member';

@@ -15,7 +15,7 @@ interface Observed {
   readonly master: Master;
 }
 
-/** Sets one of the route's variables, and answers the worker that has it. */
+/** Sets one of the route's variables, and returns the worker in which it was set. */
 async function note(
   { context, master }: Observed,
   route: string,
@@ -43,7 +43,8 @@ export async function observeRequest(
   if (!noted.ok) return unknown(noted.refusal.reason);
   const { tls, prefixes: [prefix] = [] } = served.contract;
   const route = { ...served.contract, certificates: tls?.certificates ?? [] };
-  // The health path is the one that the service sees, so the backend puts it in place of the prefix that led there.
+  // The health path is given as the service sees it. So request the prefix, and let the backend replace it with the
+  // health path.
   const asked = { path: prefix === undefined ? path : `${prefix}/`, host };
   const glimpse = await requestThroughRoute(route, asked, nonce + path, OBSERVE_MS, timers);
   if (glimpse.kind === 'failed') return unknown(glimpse.because);
@@ -53,7 +54,7 @@ export async function observeRequest(
   return seen({ incarnation: launch.incarnation, status: glimpse.status, body });
 }
 
-/** HAProxy notes the server of each stream that it has connected. Ours sees to it that there is one. */
+/** HAProxy records the server of each stream that it connects. We open a stream to ensure that there is one. */
 export async function observeStream(
   { timers }: ProxyOptions,
   observed: Observed,

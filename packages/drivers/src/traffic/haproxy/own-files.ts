@@ -22,7 +22,10 @@ export function fileStanding(context: HaproxyContext): 'own' | 'edited' | 'missi
   }
 }
 
-/** Makes the directory say what the book serves. What the file names is there before it, and goes after it. */
+/**
+ * Writes the files for the recorded routes. Files that the configuration refers to are created before it, and deleted
+ * after it.
+ */
 export function writeFiles(context: HaproxyContext, book: ProxyRoutes): Promise<Outcome<'written'>> {
   return writing(context, async () => {
     const served = servedIn(book);
@@ -41,7 +44,7 @@ export function writeFiles(context: HaproxyContext, book: ProxyRoutes): Promise<
   });
 }
 
-/** Lets HAProxy's own program judge what the book would serve. It reads only `*.cfg`, so it never loads the draft. */
+/** Validates the routes' configuration with HAProxy itself. HAProxy reads only `*.cfg`, so it never loads the draft. */
 export async function validate(context: HaproxyContext, book: ProxyRoutes): Promise<Outcome<'written'>> {
   const served = servedIn(book);
   const draft = fileOf(context, 'draft');
@@ -57,7 +60,7 @@ export async function validate(context: HaproxyContext, book: ProxyRoutes): Prom
   return refused(refusal('haproxy-configuration-invalid', `HAProxy refuses the routes: ${alerts}`));
 }
 
-/** The script, and links to the certificates: no key is copied. Answers the links. */
+/** Writes the Lua script and symlinks to the certificates, so that no key is copied. Returns the symlinks. */
 async function writeNamed(
   context: HaproxyContext,
   snapshots: readonly Snapshot[],

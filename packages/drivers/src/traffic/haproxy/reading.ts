@@ -11,7 +11,7 @@ export const isServer = (row: StatRow): boolean => row['svname'] !== 'BACKEND';
 export const takesRequests = (row: StatRow): boolean =>
   isServer(row) && !/^(?:MAINT|DRAIN|DOWN)/.test(row['status'] ?? '') && row['weight'] !== '0';
 
-/** What the current worker serves. The record gives only the contract, once HAProxy has named its digest. */
+/** What the current worker serves. Only the contract comes from the record, after HAProxy has confirmed its digest. */
 export async function readRoute(
   context: HaproxyContext,
   master: Master,
@@ -35,7 +35,7 @@ export async function readRoute(
   const members = serving.flatMap(({ svname = '', addr = '' }): RouteMember[] => {
     const launch = launchOf(svname);
     const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(addr) ?? [];
-    // At another address, whatever answers is not that member.
+    // A server with a different address is not that member.
     const known = served.members.find((member) => serverOf(member) === svname);
     if (launch === null || (known !== undefined && addressText(known.backend) !== addr)) return [];
     return [{ ...launch, backend: { host, port: Number(port) } }];

@@ -15,7 +15,10 @@ import {
 
 export interface Configuration {
   readonly text: string;
-  /** Digest of all but the servers. HAProxy keeps it in a variable; while it is the same, no reload is needed. */
+  /**
+   * A digest of everything except the servers. HAProxy keeps it in a variable. While it is unchanged, no reload is
+   * needed.
+   */
   readonly shape: string;
 }
 
@@ -36,7 +39,7 @@ export function render(context: HaproxyContext, served: readonly Snapshot[]): Co
         return [`set-var ${variables}_contract str(${shortDigest(contract)})`, `set-var ${variables}_until int(0)`];
       }),
     ],
-    // Nothing of the operator's defaults applies: a retry on 503, say, would repeat a write.
+    // Do not inherit the operator's defaults. A retry on 503, for example, would repeat a write.
     ['defaults', 'log global', 'option dontlognull', 'timeout connect 5s', 'timeout server 300s'],
     ...frontends(context, contracts),
     ...ownAnswers(context),
@@ -53,7 +56,7 @@ export function render(context: HaproxyContext, served: readonly Snapshot[]): Co
   };
 }
 
-/** The same words serve in the file and in `add server`. */
+/** The same arguments work in the configuration file and in `add server`. */
 export const serverLine = ({ serviceProtocol, proxyProtocol, limits }: RouteContract, member: RouteMember): string =>
   [
     `${serverOf(member)} ${addressText(member.backend)}`,
@@ -72,7 +75,7 @@ function backend(context: HaproxyContext, contract: RouteContract): readonly str
     `backend ${backendOf(context, name)}`,
     `mode ${contract.protocol}`,
     'balance roundrobin',
-    // A refused connection is tried again each second, so a request outlasts the restart of a member that died.
+    // A refused connection is retried every second, so a request survives the restart of a crashed member.
     `retries ${Math.ceil(holdMs / 1_000)}`,
     'option redispatch 1',
     `timeout queue ${holdMs}`,
@@ -100,7 +103,7 @@ function backend(context: HaproxyContext, contract: RouteContract): readonly str
     ...stripping(contract),
     `http-request set-pathq %[req.fhdr(${OBSERVE_HEADER}),bytes(16)] if { var(txn.observed) -m found }`,
     `http-request del-header ${OBSERVE_HEADER}`,
-    // A hold waits for the requests that have no answer yet, so it must tell these from them.
+    // Track upgraded and streaming responses, because a hold waits only for requests that have no response yet.
     `http-response track-sc2 srv_name if { status 101 } || { res.hdr(content-type) -m beg ${STREAMING_TYPES} }`,
     `http-response lua.${stemOf(context)}_failed ${variables} if { res.hdr(idunn-rejected) -m found }`,
     `http-response set-header ${MEMBER_HEADER} %[srv_name] if { var(txn.observed) -m found }`,

@@ -6,10 +6,10 @@ import { backendOf, type HaproxyContext, serverOf, variablesOf } from './names.t
 import { isServer, takesRequests } from './reading.ts';
 import { serverLine } from './render.ts';
 
-/** How long a hold waits for requests that a member has already; at most a quarter of its term. */
+/** How long a hold waits for a member's in-flight requests. Capped at a quarter of the hold's term. */
 const SETTLE_MS = 500;
 const LOOK_MS = 3;
-/** A server that has left is deleted once nothing in HAProxy can refer to it any more. */
+/** A removed server is deleted after this time, when nothing in HAProxy can refer to it any more. */
 const FORGET_AFTER_S = 60;
 const COUNTS = ['held', 'failed', 'longest', 'full', 'waiting'] as const;
 
@@ -25,7 +25,7 @@ export class Switches {
   readonly #time: { readonly clock: Clock; readonly timers: Timers };
   /** By route: when its hold ends by itself. */
   readonly #holds = new Map<string, number>();
-  /** By route: the worker that counts its switch, and that worker's faults before it. */
+  /** By route: the worker that counts the switch, and that worker's error count before the switch. */
   readonly #counted = new Map<string, { readonly worker: number; readonly faults: number }>();
 
   constructor(context: HaproxyContext, master: Master, time: { readonly clock: Clock; readonly timers: Timers }) {
@@ -34,7 +34,7 @@ export class Switches {
     this.#time = time;
   }
 
-  /** A route other than this one whose requests wait. A reload would leave them with a worker that cannot be told. */
+  /** Another route that is holding requests. A reload would leave them in an old worker, which takes no commands. */
   heldBeside(route: string | null): string | undefined {
     const nowMs = this.#time.clock.monotonicMs();
     return [...this.#holds].find(([other, untilMs]) => other !== route && untilMs > nowMs)?.[0];
@@ -52,7 +52,10 @@ export class Switches {
     return told.ok ? ok(worker) : told;
   }
 
-  /** HAProxy cannot send again what a member rejects once it stops writing, so the member answers first. */
+  /**
+   * Waits for the member to answer its in-flight requests. HAProxy cannot resend a request that a member rejects after
+   * it stops writing.
+   */
   async settle(worker: number, route: string, termMs: number): Promise<void> {
     const { clock, timers } = this.#time;
     const untilMs = clock.monotonicMs() + Math.min(SETTLE_MS, termMs / 4);
@@ -77,8 +80,8 @@ export class Switches {
   }
 
   /**
-   * The new server comes before the old one goes, and both before the hold ends. Each activation has a server of its
-   * own, because pooled connections belong to a server: none can lead to the old member.
+   * Adds the new server, then disables the old one, then ends the hold. Each activation has its own server because
+   * pooled connections belong to a server, so none can reach the old member.
    */
   async flip(worker: number, { contract, members }: Snapshot): Promise<Outcome<string>> {
     const backend = backendOf(this.#context, contract.name);
@@ -86,7 +89,7 @@ export class Switches {
     if (!rows.ok) return rows;
     const come = members.flatMap((member) => [
       `add server ${backend}/${serverLine(contract, member)}`,
-      // It may be there already, and changed by hand.
+      // The server may already exist, and may have been changed by hand.
       ...[`addr ${member.backend.host} port ${member.backend.port}`, 'weight 1', 'state ready'].map(
         (setting) => `set server ${backend}/${serverOf(member)} ${setting}`,
       ),
@@ -127,7 +130,10 @@ export class Switches {
   }
 }
 
-/** Requests and streams towards the servers that `isMeant` picks, in every worker; with `cut` they are ended. */
+/**
+ * Counts the open requests and streams to the servers that `isMeant` selects, in every worker. With `cut`, also ends
+ * them.
+ */
 export async function openTowards(
   master: Master,
   backend: string,

@@ -14,7 +14,10 @@ import { statusName } from './render.ts';
 const ANSWER_MS = 2_000;
 const LOOK_MS = 20;
 
-/** What the running nginx says of a route, or with `''` of the fragments. A new connection reaches a new worker. */
+/**
+ * Queries the running nginx about a route, or about the fragments if `route` is `''`. Uses a new connection, so that it
+ * reaches a new worker.
+ */
 export function askNginx(places: NginxPlaces, route: string): Promise<Evidence<string>> {
   const port = places.settings.status_port;
   return new Promise((done) => {
@@ -31,7 +34,10 @@ export function askNginx(places: NginxPlaces, route: string): Promise<Evidence<s
   });
 }
 
-/** nginx is stopped, and no worker of it still serves the route: both of its addresses refuse a connection (I10). */
+/**
+ * True if nginx is stopped and no worker still serves the route: both the status address and the route's address refuse
+ * connections (I10).
+ */
 export async function isStopped({ settings }: NginxPlaces, { listen }: RouteContract): Promise<boolean> {
   return (await nobodyListens({ host: '127.0.0.1', port: settings.status_port })) && nobodyListens(listen);
 }
@@ -43,7 +49,7 @@ export async function connectionsTo({ port }: ListenAddress): Promise<number> {
   return (await readFile('/proc/net/tcp', 'latin1')).match(new RegExp(`0100007F:${remote} 0[12] `, 'g'))?.length ?? 0;
 }
 
-/** Whether a connection through the route stays open while the member has one, or brings its greeting. */
+/** True if a connection through the route receives data, or stays open while the member has a connection. */
 export async function streamReaches(listen: ListenAddress, backend: ListenAddress, timers: Timers): Promise<boolean> {
   const socket = connect(listen.port, reachable(listen.host)).on('error', () => undefined);
   try {
@@ -59,7 +65,7 @@ export async function streamReaches(listen: ListenAddress, backend: ListenAddres
   }
 }
 
-/** From a handshake, because nginx serves what the files held at its last reload. */
+/** Reads the certificate from a handshake, because nginx serves what the files contained at its last reload. */
 export function servedCertificates({ listen, names, tls }: RouteContract): Promise<readonly CertificateState[]> {
   const file = tls?.certificates[0]?.certificate;
   if (file === undefined) return Promise.resolve([]);

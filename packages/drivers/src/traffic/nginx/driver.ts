@@ -34,18 +34,18 @@ export const NGINX_HTTP: RouteCapabilities = {
 };
 export const NGINX_STREAM: RouteCapabilities = { ...NGINX_HTTP, holdsRequests: false, identifiesMember: false };
 
-/** Between two reloads of an nginx that lags, and two handshakes for a certificate. */
+/** Minimum time between two reloads of a lagging nginx, and between two handshakes for a certificate. */
 const AGAIN_MS = 10_000;
-/** Members that left, for each route, whose requests can still be counted. */
+/** Number of former members kept per route, so that their requests can still be counted. */
 const REMEMBERED = 32;
 const NO_FRAGMENTS: Rendered = { digest: '', http: null, stream: null };
 
-/** The book of routes says what is published. Links and fragments follow it, after any death. */
+/** The route records define what is published. Links and fragments are updated to match, also after a crash. */
 export async function createNginxDriver(options: ProxyOptions, settings: NginxSettings): Promise<ProxyDriver> {
   const { directory, clock, timers, ids, log } = options;
   const places = nginxPlaces(options.fleet, settings);
   const [bookFile, tokenFile] = [join(directory, 'routes.json'), join(directory, 'token')];
-  // Only the daemon may send an observation, which passes holds and prefixes.
+  // Only the daemon may send an observation, because it bypasses holds and prefixes.
   const token = readOwnIfThere(tokenFile) ?? ids.fresh('observe');
   await writeDurably(tokenFile, token, 0o600);
   const [fragments, holds, turns] = [new Fragments(places, timers), new Holds(places, options), new Turns()];
@@ -59,7 +59,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   const rendered = (of: ProxyRoutes): Rendered =>
     of.routes.length === 0 ? NO_FRAGMENTS : render(places, servedIn(of), token);
 
-  /** All routes share the fragments, so their changes take turns. */
+  /** All routes share the fragments, so their changes are serialized. */
   const change = <T>(act: (now: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
       if (!book.ok) book = readBook(bookFile);
@@ -92,7 +92,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
       ? ok('off')
       : outcome;
 
-  /** Only a new build waits for a person: a service is always brought back, or taken down (I9). */
+  /** An edited fragment blocks only a new build. A service can always be restarted or taken down (I9). */
   function bringsNewBuild(now: ProxyRoutes, { contract, members }: Snapshot): boolean {
     const { served, staged } = recordOf(now, contract.name) ?? {};
     const known = [...(served?.members ?? []), ...(staged?.members ?? []), ...(left.get(contract.name) ?? [])];
@@ -125,7 +125,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     const state = await readRoute(places, served);
     const edited = fragments.edited();
     const lags = state.kind === 'seen' && state.value.amiss !== undefined;
-    // A publication that overtook the question is no lag.
+    // A publication that raced with this read is not a lag.
     if (lags) await publishing;
     if (servedOf(route)?.stage !== served.stage) return read(route);
     if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
@@ -145,7 +145,8 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
       : await unlessOff(snapshot, await fragments.adopt(after));
     const kept = adopted.ok ? await keep(next) : adopted;
     if (!kept.ok) {
-      // What nginx did not take up, such as a taken address, would also keep it from starting.
+      // Restore the previous fragments. A change that nginx rejected, such as an address in use, would also keep it
+      // from starting.
       if (fragments.edited() === null) await fragments.place(rendered(now));
       return kept;
     }
@@ -157,7 +158,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   }
 
   if (book.ok && book.value.routes.length > 0) mendSoon();
-  // That was not for a lag, and delays no mending of one.
+  // The startup repair was not caused by a lag, so it must not delay the next repair.
   mendAtMs = 0;
   return {
     capabilities: NGINX_HTTP,
@@ -174,12 +175,12 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const published = withPublished(next, snapshot);
         const valid = published.ok ? await fragments.validate(rendered(published.value.book)) : published;
         if (!valid.ok) return valid;
-        // On record before the first fragment is, so that none is left without an owner.
+        // Record the route before writing the first fragment, so that no fragment is left without an owner.
         const kept = await keep(next);
         if (!kept.ok) return kept;
         makeOpenDirectory(places.links);
         await holds.listen();
-        // An nginx that is down or lags is found out here, before the incumbent is touched (I7).
+        // Detect a stopped or lagging nginx here, before the incumbent is touched (I7).
         const followed = await unlessOff(snapshot, await follow(next));
         return followed.ok ? ok({ stage: snapshot.stage, generation: snapshot.generation }) : followed;
       }),
@@ -216,7 +217,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         if (recordOf(now, route) === undefined) return ok('removed');
         const next = withoutRoute(now, route);
         const adopted = await fragments.adopt(rendered(next));
-        // An nginx that is down starts without it.
+        // If nginx is down, it will start without the route.
         if (!adopted.ok && adopted.refusal.code !== 'proxy-unreachable') return adopted;
         holds.end(route);
         await unlinkIfThere(places.memberLink(route));
@@ -229,7 +230,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const kept = await keep(next);
         return kept.ok ? ok('removed') : kept;
       }),
-    // The counts of a hold that this daemon did not begin have died with the last one.
+    // The counts of a hold that an earlier daemon began were lost with that daemon.
     switchReport: async (route, withinMs) => (withinMs === undefined ? seen({ ...holds.takeTally(route) }) : absent),
     close: () => holds.close(),
   };

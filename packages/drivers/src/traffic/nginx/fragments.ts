@@ -9,7 +9,7 @@ import type { NginxPlaces } from './places.ts';
 import { CONTEXTS, validate } from './program.ts';
 import type { Rendered } from './render.ts';
 
-/** nginx tries a taken address for 2.5 s before it gives a reload up. */
+/** nginx retries an address in use for 2.5 s before it abandons a reload. */
 const ADOPT_MS = 5_000;
 /** Old workers go on accepting for 100 ms beside the new ones. */
 const STEADY_MS = 150;
@@ -20,11 +20,11 @@ function isEdited(file: string): boolean {
   return text !== null && !isAsWritten(text);
 }
 
-/** The fleet's files in nginx's configuration. One caller at a time. */
+/** The fleet's files in nginx's configuration. Not safe for concurrent use. */
 export class Fragments {
   readonly #places: NginxPlaces;
   readonly #timers: Timers;
-  /** A handover stages again what was staged before it, and should not wait for `nginx -t`. */
+  /** The digest last validated. A handover restages the same configuration, and should not wait for `nginx -t`. */
   #valid: string | null = null;
 
   constructor(places: NginxPlaces, timers: Timers) {
@@ -56,22 +56,22 @@ export class Fragments {
     return valid;
   }
 
-  /** The stream's first: the digest that nginx answers is in the other. */
+  /** Writes the stream fragment first, because the digest that nginx reports is in the HTTP fragment. */
   async place(rendered: Rendered): Promise<void> {
     for (const context of CONTEXTS) {
       const [file, text] = [this.#places.fragment(context), rendered[context]];
       const found = readOwnIfThere(file);
-      // Somebody meant something by an edit.
+      // Keep a copy of a manual edit.
       if (found !== null && !isAsWritten(found)) await writeDurably(file.replace(/conf$/, 'edited'), found, 0o600);
       if (text !== found) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
     }
   }
 
-  /** Ends when nginx itself says that it serves these. It is reloaded only if it may serve others. */
+  /** Resolves when nginx reports that it serves these fragments. Reloads nginx only if it may be serving others. */
   async adopt(rendered: Rendered): Promise<Outcome<'adopted'>> {
     const valid = await this.validate(rendered);
     if (!valid.ok) return valid;
-    // An edit that nginx has loaded leaves the digest as it was.
+    // Also compare the files, because an edit that nginx has loaded does not change the digest.
     if (this.areInPlace(rendered) && (await this.#serves(rendered))) return ok('adopted');
     await this.place(rendered);
     this.#valid = null;
@@ -97,7 +97,7 @@ export class Fragments {
 
   async #serves({ digest, http }: Rendered): Promise<boolean> {
     const said = await askNginx(this.#places, '');
-    // Without the fragments nobody answers, or another fleet's server does.
+    // Without the fragments, either nothing answers or another fleet's server does.
     if (http === null) return said.kind !== 'seen' || !said.value.startsWith(this.#places.name);
     return said.kind === 'seen' && said.value === digest;
   }

@@ -8,15 +8,15 @@ import type { NginxPlaces } from './places.ts';
 
 interface Hold {
   readonly contract: RouteContract;
-  /** Each lets one request go on. */
+  /** Each function releases one held request. */
   readonly waiting: Set<() => void>;
   readonly withdraw: () => void;
   readonly settled: Promise<void>;
 }
 
 /**
- * A worker that found no mark connects to the member without waiting for any event, but it may lose the CPU in
- * between. Until it connects, nothing shows its request.
+ * A worker that found no hold mark connects to the member immediately, but may be descheduled in between. Its request
+ * is invisible until it connects.
  */
 const SETTLE_MS = 20;
 
@@ -31,8 +31,8 @@ export interface HoldTally {
 const noTally = (): HoldTally => ({ held: 0, failed: 0, longestHoldMs: 0 });
 
 /**
- * While a route's mark is there, nginx asks here before it chooses a member, and the answer waits for the hold's end.
- * The request stays in nginx. When the daemon dies the question fails, and nginx goes on.
+ * While a route's hold mark exists, nginx queries this server before it chooses a member, and the reply waits for the
+ * end of the hold. The request itself stays in nginx. If the daemon dies, the query fails and nginx continues.
  */
 export class Holds {
   readonly #places: NginxPlaces;
@@ -74,7 +74,7 @@ export class Holds {
     rmSync(this.#places.holdMark(route), { force: true });
   }
 
-  /** Ends when the requests that came just before the hold have had time to reach the member. */
+  /** Resolves when the requests that arrived just before the hold have had time to reach the member. */
   async settled(route: string): Promise<void> {
     await this.#holds.get(route)?.settled;
   }
@@ -83,7 +83,7 @@ export class Holds {
     return this.#holds.has(route);
   }
 
-  /** The next hold counts from nothing. */
+  /** Returns the counts and resets them for the next hold. */
   takeTally(route: string): HoldTally {
     const tally = this.#tallies.get(route) ?? noTally();
     this.#tallies.delete(route);

@@ -6,7 +6,7 @@ import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.t
 import type { NginxPlaces } from './places.ts';
 import { backendOf } from './words.ts';
 
-/** nginx's workers are another user, whatever the daemon's umask is. */
+/** Creates directories that nginx's workers, which run as another user, can enter whatever the daemon's umask is. */
 export function makeOpenDirectory(directory: string): void {
   const first = mkdirSync(directory, { recursive: true });
   if (first === undefined) return;
@@ -14,8 +14,8 @@ export function makeOpenDirectory(directory: string): void {
 }
 
 /**
- * The switch of an HTTP route: one rename. Answers whether it changed anything.
- * The directories stay, one for each port, because a worker may be resolving the old link.
+ * Switches an HTTP route with one rename. Returns whether anything changed. The per-port directories are kept, because
+ * a worker may still be resolving the old link.
  */
 export function pointAtMember(places: NginxPlaces, snapshot: Snapshot): boolean {
   const link = places.memberLink(snapshot.contract.name);
@@ -32,7 +32,7 @@ export function pointAtMember(places: NginxPlaces, snapshot: Snapshot): boolean 
   return true;
 }
 
-/** With the last route. */
+/** Called when the last route is removed. */
 export async function removeLinks({ links, holdSocket }: NginxPlaces): Promise<void> {
   const members = join(links, 'at');
   await unlinkIfThere(holdSocket);

@@ -3,11 +3,11 @@ import { OBSERVE_HEADER } from '@idunn/router';
 import type { NginxPlaces } from './places.ts';
 import { block, pattern, quoted, shortDigest, word } from './words.ts';
 
-/** In the answer to an observation: the address that nginx used, and `-` where nothing answered there. */
+/** The response header of an observation: the address that nginx used, or `-` if nothing answered there. */
 export const MEMBER_HEADER = 'idunn-member';
-/** The daemon's answer to a held request that may not go on. */
+/** The status with which the daemon rejects a held request. */
 export const TURNED_AWAY = 202;
-/** After the hold's own end, nginx waits this long for a daemon that hangs. */
+/** How long nginx waits for a hung daemon after the hold's deadline. */
 const HOLD_SLACK_MS = 1_000;
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 const FORWARDED = { proto: '$scheme', host: '$http_host', port: '$server_port' } as const;
@@ -56,7 +56,7 @@ export function locationsOf(places: NginxPlaces, contract: RouteContract, token:
       `proxy_pass "http://unix:${quoted(places.holdSocket).slice(1, -1)}:/${name}";`,
       'proxy_pass_request_headers off; proxy_pass_request_body off; proxy_set_header Content-Length "";',
       `proxy_cache off; proxy_read_timeout ${longestHoldMs(contract) + HOLD_SLACK_MS}ms;`,
-      // A daemon that is dead or hangs holds nothing.
+      // If the daemon is dead or hung, let the request through.
       'error_page 500 502 504 = @.idunn-go;',
     ]),
     ...block(`location @${name}`, [body, ...passOn(places, contract)]),
@@ -68,7 +68,7 @@ export function locationsOf(places: NginxPlaces, contract: RouteContract, token:
   ];
 }
 
-/** nginx chooses a location by the decoded path, and the service gets it as it came: the two must agree. */
+/** nginx chooses a location by the decoded path, but the service gets the raw path. Both must match the prefix. */
 function under(prefix: string, { stripPrefix }: RouteContract): string[] {
   const rest = stripPrefix === true ? String.raw`(?:/(?![/\x5c])|(?=\?)|$)(?<idunn_rest>.*)` : '(?:[/?]|$)';
   const [uri, said] = stripPrefix === true ? ['/$idunn_rest', prefix] : ['$request_uri', '""'];
@@ -95,7 +95,7 @@ function passOn(places: NginxPlaces, contract: RouteContract): string[] {
     `if ($idunn_held = ${TURNED_AWAY}) ${nobody}`,
     `if ($idunn_member = "") ${nobody}`,
     'proxy_pass http://$idunn_member$idunn_uri; proxy_http_version 1.1;',
-    // A request that nginx buffered would have its member chosen, and not be counted as open.
+    // A buffered request would already have its member chosen, but would not be counted as open.
     'proxy_request_buffering off; proxy_buffering off;',
     `proxy_read_timeout ${contract.idleMs}ms; proxy_send_timeout ${contract.idleMs}ms;`,
     ...Object.entries(headers).map(([header, value]) => `proxy_set_header ${header} ${value};`),

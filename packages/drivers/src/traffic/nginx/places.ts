@@ -3,12 +3,12 @@ import type { NginxSettings } from '@idunn/release';
 
 export type NginxContext = 'http' | 'stream';
 
-/** Where one fleet meets nginx. */
+/** The paths and names that one fleet uses in nginx. */
 export interface NginxPlaces {
   readonly settings: NginxSettings;
-  /** Names the fleet's fragments, and the server that says what nginx serves. */
+  /** The name of the fleet's fragments, and of the status server that reports what nginx serves. */
   readonly name: string;
-  /** What nginx's workers look at for each request. */
+  /** The directory that nginx's workers read for each request. */
   readonly links: string;
   readonly holdSocket: string;
   fragment(context: NginxContext): string;

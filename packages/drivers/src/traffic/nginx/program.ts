@@ -25,10 +25,10 @@ export function includeRemedy(settings: NginxSettings, context: NginxContext): s
   return `Make that directory, and put "${line}" into the ${context} block of ${settings.configuration}.`;
 }
 
-/** `nginx -t` over the operator's whole configuration with these fragments, none of which is in place yet. */
+/** Runs `nginx -t` on the operator's whole configuration plus these fragments, before they are installed. */
 export async function validate(places: NginxPlaces, rendered: Rendered): Promise<Outcome<'valid'>> {
   const { settings, name } = places;
-  // Beside the main file, whose directory relative paths start from.
+  // Trial files go beside the main file, because relative paths start from its directory.
   const trial = (part: string): string => join(dirname(settings.configuration), `.${name}.${part}.trial`);
   try {
     let main = await readFile(settings.configuration, 'utf8');
@@ -47,7 +47,7 @@ export async function validate(places: NginxPlaces, rendered: Rendered): Promise
     }
     await writeFile(trial('main'), main, { mode: 0o600 });
     const tried = await runProxy(settings, '-t', '-c', trial('main'));
-    // nginx only warns of a name that two servers have, and ignores the second.
+    // If two servers have the same name, nginx only warns and ignores the second.
     const heads = (rendered.http ?? '').match(/listen .*\n.*/g) ?? [];
     const twice = [...tried.said.matchAll(/conflicting server name "([^"]+)" on \S+:(\d+)[^;]*/g)].find(
       ([, host, port]) => heads.some((head) => head.includes(`:${port}`) && head.endsWith(`server_name ${host};`)),

@@ -11,7 +11,7 @@ import { backendOf, shortDigest } from './words.ts';
 
 const OBSERVE_MS = 5_000;
 
-/** The published route, held against what nginx says: a member counts only if nginx sends to it (I3). */
+/** The published route, checked against what nginx reports. A member counts only if nginx sends traffic to it (I3). */
 export async function readRoute(places: NginxPlaces, served: Snapshot): Promise<Evidence<RouteState>> {
   const said = await askNginx(places, served.contract.name);
   if (said.kind !== 'seen') return said;

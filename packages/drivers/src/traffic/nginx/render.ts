@@ -6,11 +6,11 @@ import type { NginxContext, NginxPlaces } from './places.ts';
 import { address, backendOf, block, pattern, quoted, shortDigest, word } from './words.ts';
 
 export interface Rendered extends Readonly<Record<NginxContext, string | null>> {
-  /** What an nginx that has taken up both fragments answers. */
+  /** The digest that nginx reports once it has loaded both fragments. */
   readonly digest: string;
 }
 
-/** What one host name gets on one address. */
+/** The routes served for one host name on one address. */
 interface Site {
   readonly place: RouteAddress;
   /** `null`: every other name. */
@@ -51,7 +51,7 @@ const signed = (lines: readonly string[]): string => withHeading(`${lines.join('
 function sitesOf(contracts: readonly RouteContract[]): Site[] {
   const sites = new Map<string, Site>();
   const shortest = ({ prefixes = [''] }: RouteContract): number => Math.min(...prefixes.map(({ length }) => length));
-  // The first route of a site gives it its certificate.
+  // The first route of a server block provides its certificate.
   for (const contract of contracts.toSorted((one, other) => shortest(one) - shortest(other))) {
     for (const place of placesOf(contract)) {
       for (const name of place.names.length === 0 ? [null] : place.names) {
@@ -74,7 +74,7 @@ function server(places: NginxPlaces, { place, name, contracts }: Site, token: st
       : [
           `listen ${address(place.address)}${secure};`,
           `server_name ${name.includes('*') ? `"~^${pattern(name)}$"` : word(name)};`,
-          // The first server of an address gets the names that nobody has.
+          // nginx sends unmatched names to an address's first server, so reject them here.
           `if ($host !~ "^${pattern(name)}$") { return 421; }`,
         ];
   if (place.kind === 'redirect') {

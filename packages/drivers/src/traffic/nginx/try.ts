@@ -9,7 +9,9 @@ import { includeRemedy, withInclude } from './program.ts';
 
 const PROVES = 'which member nginx serves, by asking it; an HTTP switch needs no reload, and holds requests';
 
-/** Whether this user can give nginx fragments of a context. It changes nothing, and nginx may be down. */
+/**
+ * Checks whether this user can install nginx fragments for a context. Changes nothing, and works while nginx is down.
+ */
 export async function tryNginx(settings: NginxSettings, context: NginxContext = 'http'): Promise<DriverTrial> {
   const { program, configuration } = settings;
   const unusable = (because: string, remedy: string): DriverTrial => ({ kind: 'unusable', because, remedy });

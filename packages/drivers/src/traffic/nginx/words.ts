@@ -1,4 +1,5 @@
-// Planning refuses what nginx cannot be told. Each value is checked again here, where it enters a directive.
+// Planning refuses values that nginx's configuration cannot express. Each value is checked again here, where it enters
+// a directive.
 import { digestJson } from '@idunn/kernel';
 import { isNginxPath, type ListenAddress } from '@idunn/release';
 import { addressText, type Snapshot } from '@idunn/router';

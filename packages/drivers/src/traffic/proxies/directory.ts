@@ -5,7 +5,7 @@ import type { ProxyName } from './port.ts';
 
 const directoryOf = (state: string, name: ProxyName): string => join(state, 'proxies', name);
 
-/** The proxies that have had a route of the fleet with this state directory. */
+/** The proxies that have ever carried a route of the fleet with this state directory. */
 export const usedProxies = (state: string): readonly ProxyName[] =>
   (['haproxy', 'nginx'] as const).filter((name) => existsSync(directoryOf(state, name)));
 

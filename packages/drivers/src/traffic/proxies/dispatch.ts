@@ -7,15 +7,15 @@ export type Carrier = 'router' | ProxyName;
 
 export interface DispatchOptions {
   readonly router: RoutePort;
-  /** The proxies that have had a route of this fleet. */
+  /** The proxies that have ever carried a route of this fleet. */
   readonly used: readonly ProxyName[];
   readonly open: (name: ProxyName) => Promise<ProxyDriver>;
 }
 
-/** One port for all routes of a fleet, whoever carries them. */
+/** One port for all routes of a fleet, whichever driver carries them. */
 export interface RouteDispatch extends Required<Omit<RoutePort, 'capabilities'>> {
   carrierOf(route: string): Carrier;
-  /** A route that no proxy carries is the router's as it stands. */
+  /** A route without a proxy goes to the router unchanged. */
   readonly region: RegionFront;
   close(): void;
 }
@@ -23,7 +23,10 @@ export interface RouteDispatch extends Required<Omit<RoutePort, 'capabilities'>>
 export const carrierFor = ({ proxy }: { readonly proxy?: Pick<ProxyContract, 'driver'> }): Carrier =>
   proxy === undefined ? 'router' : proxy.driver === 'haproxy' ? 'haproxy' : 'nginx';
 
-/** It keeps no record of its own: a route is a proxy's while that proxy has it on record, and else the router's. */
+/**
+ * The dispatcher keeps no records. A route belongs to a proxy while that proxy has it on record, and otherwise to the
+ * router.
+ */
 export async function createRouteDispatch({ router, used, open }: DispatchOptions): Promise<RouteDispatch> {
   const opening = new Map<ProxyName, Promise<ProxyDriver>>();
   const opened = new Map<Carrier, ProxyDriver>();
@@ -56,7 +59,10 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     return removed;
   }
 
-  /** The old driver lets go first, so no two have a route on record, and the address is free for the new one. */
+  /**
+   * Removes the route from the old driver first, so that two drivers never record it and the address is free for the
+   * new one.
+   */
   async function takeFromCarrier(route: string): Promise<Outcome<'removed'>> {
     const served = await portOf(route).read(route);
     if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
@@ -83,7 +89,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     region,
     capabilitiesOf(contract) {
       const port = contract.proxy === undefined ? router : opened.get(carrierFor(contract));
-      // Until its first stage a driver is not loaded, and nothing is held, drained or observed.
+      // A driver is not loaded until its first stage, and nothing is held, drained or observed before then.
       return port?.capabilitiesOf?.(contract) ?? port?.capabilities;
     },
     async stage(target, contract, members) {
@@ -93,9 +99,9 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
       if (taken?.ok === false) return taken;
       if (carrier === 'router' || driver === null) return router.stage(target, contract, members);
       const staged = await driver.stage(target, contract, members);
-      // A stage that was refused may be on record all the same.
+      // A refused stage may still have been recorded.
       if (staged.ok || (await driver.routes()).includes(contract.name)) carriers.set(contract.name, carrier);
-      // A publication names no route, and may come from the next daemon.
+      // Put the carrier in the stage id, because a publication names no route and may come from the next daemon.
       return staged.ok ? ok({ ...staged.value, stage: `${carrier}:${staged.value.stage}` }) : staged;
     },
     async publish(staged) {

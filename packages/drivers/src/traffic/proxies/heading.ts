@@ -1,8 +1,8 @@
 import { digestJson } from '@idunn/kernel';
 
-/** The first line of a file in a proxy's configuration vouches for the rest. */
+/** Adds a first line with a digest of the rest, for a file in a proxy's configuration. */
 export const withHeading = (text: string): string =>
   `# Written by Idunn; do not edit. ${digestJson(text).slice(-24)}\n${text}`;
 
-/** Tells an edit from a file that is merely out of date. */
+/** Distinguishes a manually edited file from one that is merely out of date. */
 export const isAsWritten = (text: string): boolean => text === withHeading(text.slice(text.indexOf('\n') + 1));

@@ -7,11 +7,11 @@ export type ProxyName = 'haproxy' | 'nginx';
 /** What every proxy driver is given. */
 export interface ProxyOptions {
   readonly fleet: string;
-  /** The driver's own, private and durable. While it exists, the daemon loads the driver at its start. */
+  /** The driver's private, durable directory. If it exists, the daemon loads the driver at startup. */
   readonly directory: string;
   /** The fleet's runtime directory. */
   readonly runtime: string;
-  /** Takes an activation's secrets out of a text that goes into messages and history (F30). */
+  /** Redacts an activation's secrets from a text that goes into messages and history (F30). */
   readonly redact: (activation: string, text: string) => Promise<string>;
   readonly log: (text: string) => void;
   readonly clock: Clock;
@@ -19,19 +19,22 @@ export interface ProxyOptions {
   readonly ids: Ids;
 }
 
-/** A proxy that the operator runs, and that carries routes in the router's place. It opens while the proxy is down. */
+/**
+ * A driver for a proxy that the operator runs, which carries routes instead of the router. It can be opened while the
+ * proxy is down.
+ */
 export interface ProxyDriver extends RoutePort {
   readonly capabilities: RouteCapabilities;
-  /** The routes that it has on record, published or staged. It answers from its own files, without the proxy. */
+  /** The recorded routes, published or staged. Read from the driver's own files, without asking the proxy. */
   routes(): Promise<readonly string[]>;
   readonly region?: RegionFront;
-  /** Ends watching. The proxy serves on. */
+  /** Stops watching. The proxy keeps serving. */
   close(): void;
 }
 
-/** A proxy's part in the routes of a region, on every machine of it. */
+/** A proxy's role for the routes of a region, on each of the region's machines. */
 export interface RegionFront {
-  /** Serves the service's route on this machine; answers the contract by which the router takes its requests. */
+  /** Serves the service's route on this machine. Returns the contract under which the router receives its requests. */
   open(service: string, contract: RouteContract): Promise<Outcome<RouteContract>>;
   /** Whether the proxy has the service's route on record. */
   has(service: string): boolean;

@@ -3,7 +3,7 @@ import { PathTrust } from '@idunn/kernel/ownership';
 
 const RUN_MS = 30_000;
 
-/** Runs a proxy's program, unless somebody else could have changed it. `said` is one line. */
+/** Runs a proxy's program, unless another user could have modified it. `said` is its output as one line. */
 export async function runProxy(
   { program }: { readonly program: string },
   ...words: string[]

@@ -1,5 +1,5 @@
-// What a proxy's driver remembers of its routes. The rules are the router's own, so every proxy refuses alike.
-// The changes are pure: a driver validates what a changed book renders before it writes that book.
+// A proxy driver's route records. They follow the router's rules, so every proxy refuses the same requests. Changes are
+// pure functions, so a driver can validate the rendered configuration before it writes the records.
 import { dirname } from 'node:path';
 import type { CertificateState, RouteState, Staged } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -18,7 +18,7 @@ import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, readOwnIfThere } from '../../system/files.ts';
 
 export interface ProxyRoutes {
-  /** The highest generation of a removed route: one that comes back never gets an old generation again. */
+  /** The highest generation of any removed route, so that a route that returns never reuses a generation. */
   readonly floor: number;
   /** Sorted by name, so that the same routes render the same text. */
   readonly routes: readonly RouteRecord[];
@@ -38,7 +38,7 @@ const stored = z.object({
   routes: z.array(z.object({ route: z.string(), target: z.string(), served: snapshot, staged: snapshot })),
 });
 
-/** A file that is not there is a book without routes; one that cannot be read is not (I10). */
+/** A missing file means that there are no routes. An unreadable file is an error (I10). */
 export function readBook(file: string): Outcome<ProxyRoutes> {
   try {
     const text = readOwnIfThere(file);
@@ -50,7 +50,7 @@ export function readBook(file: string): Outcome<ProxyRoutes> {
   }
 }
 
-/** Whole and durable. One writer at a time. */
+/** Writes atomically and durably. Not safe for concurrent writers. */
 export async function writeBook(file: string, book: ProxyRoutes): Promise<Outcome<'written'>> {
   try {
     await makeDirectory(dirname(file));
@@ -78,7 +78,7 @@ export function withStaged(book: ProxyRoutes, request: StageRequest): Outcome<Bo
   return ok({ book: withRecord(book, record), snapshot: staged.value });
 }
 
-/** The very same `book` comes back when the stage is served already. */
+/** Returns the same `book` object if the stage is already served. */
 export function withPublished(book: ProxyRoutes, { stage, generation }: Staged): Outcome<BookChange> {
   for (const record of book.routes) {
     const decision = decidePublish(record, stage);
@@ -100,7 +100,7 @@ function withRecord({ floor, routes }: ProxyRoutes, record: RouteRecord): ProxyR
   return { floor, routes: [...others, record].sort((one, other) => (one.route < other.route ? -1 : 1)) };
 }
 
-/** What `read` answers once the proxy was seen to serve this snapshot. */
+/** The result of `read` once the proxy is confirmed to serve this snapshot. */
 export function routeStateOf(served: Snapshot, certificates: readonly CertificateState[]): RouteState {
   const { name, listen, protocol, names, prefixes } = served.contract;
   const state = { route: name, generation: served.generation, listen, protocol, names, certificates };

@@ -8,7 +8,7 @@ const CHUNK_BYTES = 65_536;
 const FOLLOW_MS = 250;
 
 export interface AccessChoice {
-  /** Only the last so many of the lines that are there. */
+  /** Return only this many of the last existing lines. */
   readonly lines?: number | undefined;
   readonly since?: number | undefined;
   readonly follow?: boolean | undefined;
@@ -17,7 +17,10 @@ export interface AccessChoice {
 export interface AccessSource {
   readonly files: readonly [current: string, earlier: string];
   readonly timers: Timers;
-  /** Gets several paths at once. If it answers another number of lines, it has failed, and none is shown. */
+  /**
+   * Receives several paths at once, one per line. If it returns a different number of lines, it has failed and no path
+   * is shown.
+   */
   readonly redact: (text: string) => Promise<string>;
 }
 
@@ -27,7 +30,7 @@ interface Reading {
   rest: string;
 }
 
-/** The requests in the order of their ends, in batches. One `end` follows those that were there. */
+/** The requests in order of completion, in batches. One `end` follows the existing entries. */
 export async function* readAccessLog(
   { files: [current, earlier], timers, redact }: AccessSource,
   { lines: last, since = 0, follow = false }: AccessChoice,
@@ -37,7 +40,7 @@ export async function* readAccessLog(
   async function records(lines: readonly string[]): Promise<AccessRecord[]> {
     const parsed = lines.flatMap((line) => parseAccessLine(line) ?? []);
     if (parsed.length === 0) return parsed;
-    // Only the paths: a secret that is a number must not take a time or a size away.
+    // Redact only the paths, so that a numeric secret does not erase a time or a size.
     const paths = (await redact(parsed.map((one) => ('path' in one ? one.path : '')).join('\n'))).split('\n');
     const shown = paths.length === parsed.length ? paths : [];
     return parsed.map((one, at) => ('path' in one ? { ...one, path: shown[at] ?? '-' } : one));
@@ -59,7 +62,7 @@ export async function* readAccessLog(
     if (!follow) return;
     while (!signal.aborted) {
       await pause(timers, FOLLOW_MS);
-      // Asked first: a file that has lost its name gets no more lines, so none is missed.
+      // Check the name before reading. A rotated file gets no more lines, so none is missed.
       const named = await stat(current).catch(() => null);
       for await (const lines of linesOf(live, signal)) yield await records(lines);
       if (named === null || named.ino === (await live?.file.stat())?.ino) continue;

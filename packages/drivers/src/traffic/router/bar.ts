@@ -3,15 +3,17 @@ import { createServer } from 'node:net';
 import { type HeldSocket, isStillHeld, listeningOn, socketAmong } from '@idunn/kernel/ownership';
 import type { Bar, ListenAddress } from '@idunn/release';
 
-/** Below it the kernel asks for a privilege, unless the machine says otherwise. */
+/** By default, the kernel requires a privilege for lower ports. */
 const PRIVILEGED_BELOW = 1_024;
-/** The router's own listeners, by port. Each plan asks, and the kernel takes 10 ms to list its sockets. */
+/**
+ * Caches the router's own listeners, by port. Every plan checks them, and the kernel takes 10 ms to list its sockets.
+ */
 const ofRouter = new Map<number, HeldSocket>();
 
 /**
- * Why the router could not listen on an address; `null`: it can, or does. The address is tried only where /proc gives a
- * reason to: a port that nobody listens on is left alone. `proxies`: programs that may hold it, with rights of their
- * own. `routerPid` is `null` where the router may not.
+ * Why the router could not listen on an address, or `null` if it can or already does. A test bind happens only if /proc
+ * suggests a problem, so an unused port is left alone. `proxies`: programs that may hold the address, with their own
+ * privileges. `routerPid` is `null` if the router may not hold it.
  */
 export async function barTo(
   address: ListenAddress,
@@ -30,18 +32,18 @@ export async function barTo(
   }
   const fault = await tryOn(address);
   if (fault === 'EACCES' && proxies.length === 0) {
-    // Beside faults of other codes, the remedy of this one is not shown.
+    // Put the remedy in the text, because this code's remedy is not shown when there are faults with other codes too.
     return { kind: 'forbidden', because: `this user may not listen on port ${port} until idunn setup allows it` };
   }
   if (fault !== 'EADDRINUSE') return null;
   const holders = await holdersOf(sockets);
-  // One that cannot be seen may be the proxy, which runs as another user. If it is not, the proxy's driver refuses.
+  // A holder that we cannot see may be the proxy, which runs as another user. If it is not, the proxy's driver refuses.
   if (proxies.length > 0 && (holders.length === 0 || holders.some(({ name }) => proxies.includes(name)))) return null;
   const who = holders[0] === undefined ? 'another program' : `${holders[0].name} (process ${holders[0].pid})`;
   return { kind: 'taken', because: `${who} listens on ${host}:${port}` };
 }
 
-/** The programs behind sockets, where they are ours to see. */
+/** The programs that hold the sockets, as far as this user can see them. */
 async function holdersOf(sockets: readonly { readonly socket: string }[]): Promise<{ name: string; pid: number }[]> {
   const holders: { name: string; pid: number }[] = [];
   for (const name of await readdir('/proc')) {
@@ -59,5 +61,5 @@ const tryOn = ({ host, port }: ListenAddress): Promise<string | null> =>
     server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(null)));
   });
 
-/** Nothing of a process that is gone, or that is not for us to see. */
+/** Empty for a process that has exited, or that this user may not inspect. */
 const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

@@ -31,19 +31,22 @@ import { Turns } from '../../system/turns.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {
-  /** The program by argv, without the router's own options; this installation's own when left out. */
+  /** The router's argv, without its options. Defaults to this installation's router. */
   readonly program?: readonly [string, ...string[]];
   readonly fleet: string;
   readonly controlSocket: string;
   readonly stateFile: string;
   readonly logFile: string;
-  /** Told the process id of each router that is started. */
+  /** Called with the process id of each router that is started. */
   readonly onSpawn?: (pid: number) => void;
-  /** Digest of the installed bytes, to tell when the running router was started from others. */
+  /** A digest of the installed build, used to detect that the running router is from another build. */
   readonly build?: string;
-  /** Takes an activation's secrets out of a text that goes into messages and history (F30). */
+  /** Redacts an activation's secrets from a text that goes into messages and history (F30). */
   readonly redact: (activation: string, text: string) => Promise<string>;
-  /** The process that an activation's listener has to belong to. Without it the router sends to whoever listens. */
+  /**
+   * The process that must own an activation's listener. Without this, the router sends to any process that listens
+   * there.
+   */
   readonly processOf?: (activation: string) => Promise<MemberProcess>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -51,7 +54,7 @@ export interface RouterDriverOptions {
 }
 
 export interface RouterStatus extends Hello {
-  /** The running router was started from other bytes than are installed now. */
+  /** True if the running router is from a different build than the installed one. */
   readonly outdated: boolean;
 }
 
@@ -63,7 +66,7 @@ interface RouterProtocol {
 
 type RegionOperation = Extract<Operation, `region-${string}`>;
 
-/** The router's operations for a region, of which the daemon makes the port `Traffic`. */
+/** The router's operations for a region, from which the daemon builds the `Traffic` port. */
 export interface RegionLink {
   readonly call: <O extends RegionOperation>(op: O, ask: Ask<O>) => Promise<Outcome<Answers[O]>>;
   subscribe(listener: (heard: StampHeard) => void): void;
@@ -78,11 +81,13 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
    * share one attempt.
    */
   ensure(): Promise<Outcome<RouterStatus>>;
-  /** As `ensure`, for somebody who only looks: answered within two seconds, though it is looked for on. */
+  /**
+   * Like `ensure`, but for status queries. Returns within two seconds, while the attempt continues in the background.
+   */
   look(): Promise<Outcome<RouterStatus>>;
   /** Reads every certificate file of every route again. */
   reloadCertificates(): Promise<Outcome<'reloaded'>>;
-  /** Reads the file with the settings of a target's route again; with `null`, of every target. */
+  /** Reloads the route settings file of one target, or of every target if `target` is `null`. */
   reloadSettings(target: string | null): Promise<Outcome<'reloaded'>>;
   /** The router's counters, for metrics; `unknown` while it does not answer. */
   metrics(): Promise<Evidence<RouterMetrics>>;
@@ -90,15 +95,15 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
   stop(): Promise<Outcome<'stopping'>>;
   readonly link: LinkPort;
   readonly region: RegionLink;
-  /** Lets go of the router, which goes on serving. */
+  /** Disconnects from the router, which keeps serving. */
   close(): void;
 }
 
-/** Within these a healthy router answers even on a busy disk. */
+/** Timeouts within which a healthy router replies, even on a busy disk. */
 const ANSWER_MS = 2_000;
 const DURABLE_ANSWER_MS = 15_000;
 const OBSERVE_MS = 5_000;
-/** The start of a program, at most, and what it waits for. */
+/** Timeout for replacing the router. Covers the successor's startup and everything that it waits for. */
 const SUCCEED_MS = 20_000;
 /** So many fit into one line of the control socket. */
 const IDENTIFIED_AT_ONCE = 1_000;
@@ -122,13 +127,13 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     state(state) {
       tell({ kind: 'link', state });
       if (state === 'down') keeper.lost();
-      // What fails is asked for again at the next link.
+      // A failed attempt is repeated at the next connection.
       else void identify().catch(() => undefined);
     },
     notice: ({ event }) => tell(event),
   });
   const words = ['--fleet', fleet, '--control', controlSocket, '--state', stateFile, '--log', logFile];
-  // A router that died is an outage of every route.
+  // Keep the router running, because its death is an outage of every route.
   const keeper = new HelperKeeper<RouterProtocol>({
     link,
     launch: {
@@ -145,12 +150,12 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       const answer = await link.call('succeed', { program: [...program], build }, SUCCEED_MS);
       return answer.kind === 'lost' ? 'asked' : 'stays';
     },
-    // Connections that it carries would end with it, where it only hangs for a while.
+    // Do not kill a hung router. It may recover, and killing it would end the connections that it carries.
     hung: { find: hungAt(controlSocket, options.clock).find },
     timers,
   });
 
-  /** Tells the processes of the members that a router of an earlier build has left. */
+  /** Sends the router the processes of the members that it inherited from a router of an earlier build. */
   async function identify(): Promise<void> {
     if (processOf === undefined) return;
     for (const left = [...(link.hello?.unidentified ?? [])]; left.length > 0; ) {
@@ -160,13 +165,13 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     }
   }
 
-  /** A router of an earlier build, which serves until it can be replaced, refuses a field that it does not know. */
+  /** A router of an earlier build may still be serving, and refuses unknown fields. So omit `process` for it. */
   async function withProcess(member: RouteMember): Promise<RouteMember & { readonly process?: MemberProcess }> {
     if (processOf === undefined || (link.hello !== null && link.hello.unidentified === undefined)) return member;
     return { ...member, process: await processOf(member.activation) };
   }
 
-  /** The running router is of another build, and has not understood what it was asked. */
+  /** True if the running router is from another build and did not understand the request. */
   const isUnknownTo = (answer: HelperAnswer<unknown>): boolean =>
     answer.kind === 'refused' && answer.refusal.code === 'router-request-invalid' && link.hello?.build !== build;
 
@@ -202,7 +207,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async stage(target, contract, members) {
       const ask = { target, contract, members: await Promise.all(members.map(withProcess)) };
       const staged = outcomeOf(await link.call('stage', ask, DURABLE_ANSWER_MS), ROUTER);
-      // Every router refuses a contract with a field that it does not know, so none serves a route that it misreads.
+      // Every router refuses a contract with an unknown field, so none serves a route that it misreads.
       const isOutdated = link.hello !== null && link.hello.build !== build;
       if (staged.ok || staged.refusal.code !== 'router-request-invalid' || !isOutdated) return staged;
       const reason = `The running router is of another build and cannot serve route ${contract.name}.`;
@@ -257,7 +262,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async shun(route, activations) {
       return outcomeOf(await link.call('shun', { route, activations: [...activations] }, ANSWER_MS), ROUTER);
     },
-    // In turn: a renewal that still looks for its process must not overtake the end of the share.
+    // Serialized, so that a renewal that is still looking up its process cannot arrive after the share has ended.
     share: (route, order) => shares.take(route, () => share(route, order)),
     async tally(route) {
       const answer = await link.call('tally', { route }, ANSWER_MS);
@@ -299,7 +304,7 @@ function because(answer: Exclude<HelperAnswer<unknown>, { kind: 'value' }>): str
   return answer.kind === 'refused' ? answer.refusal.reason : answer.because;
 }
 
-/** A refusal to say is no absence (I10). */
+/** A refused query is `unknown`, not `absent` (I10). */
 function evidence<T>(answer: HelperAnswer<T>): Evidence<NonNullable<T>> {
   if (answer.kind !== 'value') return unknown(because(answer));
   return answer.value === null || answer.value === undefined ? absent : seen(answer.value);

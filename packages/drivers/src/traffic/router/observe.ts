@@ -3,12 +3,12 @@ import type { RouteState } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 import { addressText, nameToAsk, OBSERVE_HEADER, reachable } from '@idunn/router';
 
-/** Most bytes of an answer that are kept for a person to read. */
+/** Maximum number of response bytes kept for display. */
 const BODY_BYTES = 2_048;
 
 /** What a client of the stable route saw. */
 export type Glimpse =
-  /** `body`: the beginning of an answer other than 2xx, which says what is wrong (F5); `null` of a good one. */
+  /** `body`: the start of a non-2xx response, which explains the failure (F5). `null` for a 2xx response. */
   | {
       readonly kind: 'answered';
       readonly status: number;
@@ -29,7 +29,7 @@ export function requestThroughRoute(
     const name = nameToAsk(names);
     const headers = { Host: name ?? host ?? addressText(listen), [OBSERVE_HEADER]: nonce };
     const place = { host: reachable(listen.host), port: listen.port, path, headers, agent: false } as const;
-    // Who answers is proven by the nonce; whether the world trusts the certificate is another question.
+    // The nonce proves who answers, so the certificate is not verified here.
     const attempt =
       certificates.length === 0
         ? process.getBuiltinModule('node:http').request(place)

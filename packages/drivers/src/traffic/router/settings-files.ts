@@ -15,11 +15,11 @@ export type { RouteSettings };
 
 /** The daemon's side of the files that the router keeps or reads for each target. */
 export interface RouteFiles {
-  /** Those that have settings. */
+  /** The targets that have settings. */
   targets(): readonly string[];
   /** It throws for a file that cannot be read. */
   read(target: string): RouteSettings | null;
-  /** Durably; `null` removes the file. */
+  /** Writes durably. `null` removes the file. */
   write(target: string, settings: RouteSettings | null): Promise<Outcome<'written'>>;
   accessFiles(target: string): readonly [current: string, earlier: string];
 }

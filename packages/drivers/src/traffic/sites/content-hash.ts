@@ -19,8 +19,8 @@ function asRollupWrites(hexadecimal: string): string {
 }
 
 /**
- * The files under `root` whose name holds the beginning of a hash of their bytes: SHA-256 (Hugo, Vite 4), XXH3 (later
- * Vite), MD4 (webpack) or MD5 (Expo). A file that the release `before` has too is not read again.
+ * The files under `root` whose name contains a prefix of a hash of their content: SHA-256 (Hugo, Vite 4), XXH3 (later
+ * Vite), MD4 (webpack) or MD5 (Expo). A file that is unchanged from the release `before` is not read again.
  */
 export async function hashedByContent(
   root: string,

@@ -20,20 +20,20 @@ import { hashedByContent } from './content-hash.ts';
 import { MANIFEST, type SiteManifest } from './layout.ts';
 import { readLink } from './link.ts';
 
-/** Where a directory is while it is made or deleted. A target does one of those at a time. */
+/** The temporary path of a directory while it is created or deleted. A target does only one of those at a time. */
 export const draftOf = ({ site, fleet, target }: StaticPlan): string =>
   join(site.releaseRoot, `.${fleet}.${target}${DRAFT}`);
 
-/** Root writes only where no other user decides what a path leads to. */
+/** Root writes only to paths that no other user can redirect. */
 export async function checkPlaces({ site }: StaticPlan): Promise<Outcome<'trusted'>> {
   const places = [site.releaseRoot, dirname(site.currentLink)];
   const untrusted = process.geteuid?.() === 0 ? await new PathTrust().checkAll(places) : null;
   if (untrusted === null) return ok('trusted');
-  // Not its mend: the link's directory may be /tmp, or somebody's home.
+  // Omit the suggested fix, because the link's directory may be /tmp or a user's home.
   return refused(refusal('site-path-untrusted', `Root does not write in ${untrusted.path}: ${untrusted.because}.`));
 }
 
-/** A web server is another user, whatever the daemon's umask is. */
+/** Creates directories that a web server, which runs as another user, can enter whatever the daemon's umask is. */
 export async function makeOpen(directory: string): Promise<void> {
   const first = await mkdir(directory, { recursive: true });
   if (first === undefined) return;
@@ -51,8 +51,8 @@ export interface SealedTree {
 }
 
 /**
- * Makes a release directory under another name, and renames it once it is durable. A file that the current release has
- * too is a hard link to that one. None is a link into the sealed release, which an edit of the site must not reach.
+ * Builds a release directory under a temporary name, and renames it once it is durable. Files unchanged from the
+ * current release are hard links to it. No file links into the sealed release, so editing the site cannot alter that.
  */
 export async function makeRelease(
   plan: StaticPlan,
@@ -73,7 +73,7 @@ export async function makeRelease(
   async function share(file: ArtifactFile, to: string): Promise<boolean> {
     if (current?.kind !== 'release' || file.executable || known.get(file.path) !== file.digest) return false;
     const from = join(current.directory, current.manifest.artifact, file.path);
-    // Whatever is wrong with that file, a copy does instead.
+    // If the link fails for any reason, copy the file instead.
     const isSealed = async (): Promise<boolean> => (await digests.digest(to)) === file.digest && isPlain(to);
     const isShared = await link(from, to)
       .then(isSealed)

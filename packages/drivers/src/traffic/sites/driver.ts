@@ -125,7 +125,7 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
     prune: (plan, keep) =>
       inTurn(plan, async () => {
         await pruneReleases(plan, keep, clock.wallMs());
-        // What the operator named stays; the default place is Idunn's own.
+        // Remove only Idunn's default directories. A directory that the operator named stays.
         const { releaseRoot } = plan.site;
         if (keep.length === 0 && dirname(releaseRoot) === join(releases, 'sites', plan.target)) {
           for (const empty of [releaseRoot, dirname(releaseRoot)]) await removeEmpty(empty);

@@ -13,11 +13,11 @@ import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts
 
 export interface FileServerOptions {
   readonly fleet: string;
-  /** Names the installed bytes: a server that was started from others makes way. */
+  /** Identifies the installed build. A server from another build is replaced. */
   readonly build: string;
   readonly controlSocket: string;
   readonly logFile: string;
-  /** Told the process id of each server that is started. */
+  /** Called with the process id of each server that is started. */
   readonly onSpawn?: (pid: number) => void;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -26,7 +26,7 @@ export interface FileServerOptions {
 const ANSWER_MS = 5_000;
 const NAME = { name: 'file server', unreachable: 'file-server-unreachable', lost: 'file-server-unreachable' } as const;
 
-/** The daemon's hold on the fleet's file server, which is started when it is first asked and kept from then on. */
+/** The daemon's handle on the fleet's file server, which is started on first use and then kept running. */
 export class FileServer {
   readonly #options: FileServerOptions;
   readonly #link: ControlLink<Protocol>;
@@ -48,9 +48,9 @@ export class FileServer {
         failed: 'file-server-start-failed',
         onSpawn,
       },
-      // It takes no lock, so none is ever refused for one that runs.
+      // The file server takes no lock, so a start is never refused because one is already running.
       codes: { unreachable: NAME.unreachable, alreadyRunning: NAME.unreachable },
-      // A server without its socket serves on until the routes have left it.
+      // The old server loses its control socket, but keeps serving until the routes have moved off it.
       replace: async (hello) => {
         if (hello.build === build) return 'stays';
         await unlinkIfThere(controlSocket);
@@ -66,12 +66,12 @@ export class FileServer {
     return this.#keeper;
   }
 
-  /** Its own word about itself; `null` while it is not linked. */
+  /** The server's greeting, or `null` while it is not connected. */
   get hello(): Protocol['answers']['hello'] | null {
     return this.#link.hello;
   }
 
-  /** Answers within two seconds, though it is looked for on. */
+  /** Returns within two seconds, while the connection attempt continues in the background. */
   look(): Promise<Outcome<Protocol['answers']['hello']>> {
     return this.#keeper.look();
   }
@@ -84,7 +84,9 @@ export class FileServer {
     return running.ok ? outcomeOf(await this.#link.call(op, ask, ANSWER_MS), NAME) : running;
   }
 
-  /** The process of a route's member, for the router's check of its listener; `null`: it is no file server. */
+  /**
+   * The process of a route's member, for the router's check of its listener. `null` if the member is not a file server.
+   */
   processOf(activation: string): MemberProcess | null {
     if (!isFileServer(activation)) return null;
     const { hello } = this.#link;
@@ -94,7 +96,7 @@ export class FileServer {
     return { pid: found.value.pid, startTime: found.value.startTime, bootId: from.bootId };
   }
 
-  /** Ends it for good, and starts none for that. Answers its process id, or `null` if none runs. */
+  /** Stops the server permanently, without starting one first. Returns its process id, or `null` if none runs. */
   async stop(): Promise<Outcome<number | null>> {
     const { controlSocket } = this.#options;
     this.#keeper.letGo();
@@ -106,14 +108,14 @@ export class FileServer {
     return ok(running?.ok ? running.value.pid : null);
   }
 
-  /** Lets go of the server, which goes on serving. */
+  /** Disconnects from the server, which keeps serving. */
   letGo(): void {
     this.#keeper.letGo();
     this.#link.close();
   }
 }
 
-/** Another name means that the installed bytes were replaced. */
+/** Identifies the installed build. It changes when the installed files are replaced. */
 export const fileServerBuild = (): string => installedBuild([import.meta.url, import.meta.resolve('@idunn/kernel')]);
 
 function program(): readonly [string, ...string[]] {

@@ -7,17 +7,20 @@ const HASHED_DIRECTORY = /(?:^|\/)(?:_astro|_app\/immutable|_next\/static\/(?:ch
 const HUGO_IMAGE = /_hu_?[0-9a-f]{14,}[^/]*$/;
 /** webpack, Parcel and Hugo. A date or a word such as `facade` is no hash. */
 const HEXADECIMAL = /[-._](?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{8,128}(?:\.chunk|\.min|\.bundle)?\.\w+$/;
-/** Without a name in front, only webpack's length: other such names are usually ids. */
+/** A bare hash counts only at webpack's length, because other such names are usually ids. */
 const BARE = /(?:^|\/)(?=\d*[a-f])[0-9a-f]{20}\.\w+$/;
 const NEXT_STATIC = /(?:^|\/)_next\/static\//;
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
 /** Vite, Rollup and esbuild, in their directories. Only Nuxt puts no name in front. */
 const SHORT = /(?:^|\/)(?:_nuxt\/|(?:assets|_nuxt|chunks)\/.*[-.])([\w-]{8})\.\w+$/;
-/** In one case, or of words and numbers: `v2-final`, `IMG_1234`, `SemiBold`, `Q3Report`, `DOMUtils`. */
+/**
+ * Names that look written by a person: in a single case, or made of words and numbers, such as `v2-final`, `IMG_1234`,
+ * `SemiBold`, `Q3Report`, `DOMUtils`.
+ */
 const WRITTEN = /^(?:[^A-Z]+|[^a-z]+|(?:[A-Z]?[a-z]{2,}|[A-Z]{2,}(?:\b|(?=[A-Z][a-z]{3}))|[A-Za-z]?\d+x?|-)+)$/;
 /** Three letters with a vowel, as in `iPhone15` and `macOSBig`. */
 const SYLLABLE = /(?=.{0,2}[aeiouAEIOU])[A-Za-z][a-z]{2}/;
-/** Three of four hashes of Rollup begin so, because their first character holds only two bits. */
+/** Three out of four Rollup hashes start this way, because their first character holds only two bits. */
 const ROLLUP_START = /^[B-D]/;
 const FORMS = [HASHED_DIRECTORY, NEXT_STATIC, HUGO_IMAGE, HEXADECIMAL, BARE, SHORT];
 const CODE = /\.(?:[cm]?js|css)$/;

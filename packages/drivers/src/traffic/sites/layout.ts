@@ -4,14 +4,19 @@ import type { Digest } from '@idunn/kernel';
 import type { SiteHeaders } from '@idunn/release';
 import { isErrno } from '../../system/errors.ts';
 
-/** Idunn's two files in a release directory, beside the artifact. The driver writes them; the file server reads. */
+/**
+ * Idunn's two files in a release directory, beside the artifact. The driver writes them, and the file server reads
+ * them.
+ */
 export const MANIFEST = '.idunn-release.json';
 export const FLIP = '.idunn-flip.json';
 
 /** Regular files by their path in the artifact. */
 export type SealedFiles = readonly (readonly [path: string, digest: Digest])[];
 
-/** How one release is served. It lies in the release, so one rename switches files and settings together. */
+/**
+ * How one release is served. It is stored in the release directory, so one rename switches files and settings together.
+ */
 export interface SiteManifest {
   readonly schema: 'idunn.site-release/v1';
   readonly fleet: string;
@@ -21,7 +26,7 @@ export interface SiteManifest {
   readonly dotfiles?: readonly string[];
   readonly headers?: readonly SiteHeaders[];
   readonly files: SealedFiles;
-  /** The files whose name was found to hold a hash of their bytes. Absent: none was looked at. */
+  /** The files whose name was verified to contain a hash of their content. Absent if none was checked. */
   readonly hashed?: readonly string[];
 }
 
@@ -29,7 +34,7 @@ export interface SiteManifest {
 export interface EarlierAssets {
   readonly directory: string;
   readonly artifact: string;
-  /** Of the wall clock, which a reboot keeps. */
+  /** Wall-clock time, so that it stays valid across a reboot. */
   readonly untilMs: number;
   readonly files: SealedFiles;
 }
@@ -40,7 +45,7 @@ export interface Flip {
   readonly carried: { readonly name: string; readonly digest: Digest } | null;
   /** Newest first. */
   readonly earlier: readonly EarlierAssets[];
-  /** Names that look hashed, and have had another content. */
+  /** Names that look hashed, but have had different content before. */
   readonly reused?: readonly string[];
 }
 
@@ -49,7 +54,7 @@ export const readManifest = (directory: string): SiteManifest | null =>
 
 export const readFlip = (directory: string): Flip | null => readOwn<Flip>(join(directory, FLIP), 'idunn.site-flip/v1');
 
-/** `null`: not there, or not Idunn's. */
+/** Returns `null` if the file is missing or is not Idunn's. */
 function readOwn<T extends { readonly schema: string }>(file: string, schema: T['schema']): T | null {
   try {
     const value = JSON.parse(readFileSync(file, 'utf8')) as T | null;

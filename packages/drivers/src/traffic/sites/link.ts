@@ -10,7 +10,7 @@ import { isHashedByName, mayBeHashed } from './hashed.ts';
 import { type EarlierAssets, FLIP, type Flip, linkedBy, readFlip, readManifest, type SiteManifest } from './layout.ts';
 
 const CARRY_LIMIT_BYTES = 16_777_216;
-/** Earlier releases whose assets are found at one time. */
+/** Maximum number of earlier releases whose assets are still served. */
 export const EARLIER_LIMIT = 128;
 
 export interface Linked {
@@ -25,7 +25,7 @@ export function ownManifest({ fleet, target }: StaticPlan, directory: string): S
   return manifest?.fleet === fleet && manifest.target === target ? manifest : null;
 }
 
-/** What stands at the current link; `null`: nothing. */
+/** What is at the current link's path, or `null` if nothing is. */
 export function readLink(plan: StaticPlan): Linked | { readonly kind: 'foreign'; readonly what: string } | null {
   const status = lstatSync(plan.site.currentLink, { throwIfNoEntry: false });
   if (status === undefined) return null;
@@ -36,7 +36,7 @@ export function readLink(plan: StaticPlan): Linked | { readonly kind: 'foreign';
   return { kind: 'foreign', what: `a link to ${directory}, which is no release directory of ${plan.target}` };
 }
 
-/** Root publishes only a file that no other user can exchange for one of root's. */
+/** Root publishes a file only if no other user could swap it for one of root's own. */
 export async function readCarry(source: string): Promise<Outcome<Buffer>> {
   const unusable = (why: string): Outcome<never> =>
     refused(refusal('site-carry-unusable', `The carried file ${source} cannot be copied: ${why}.`));
@@ -52,14 +52,17 @@ export async function readCarry(source: string): Promise<Outcome<Buffer>> {
   }
 }
 
-/** All that the release needs is durable before the link names it. Answers the digest of the carried file. */
+/**
+ * Makes everything that the release needs durable, and then points the link at it. Returns the digest of the carried
+ * file.
+ */
 export async function flipTo(plan: StaticPlan, directory: string, nowMs: number): Promise<Outcome<Digest | null>> {
   const { currentLink, carry, keepAssetsMs } = plan.site;
   const manifest = ownManifest(plan, directory);
   if (manifest === null) return refused(refusal('site-directory-altered', `${directory} is missing.`));
   const before = readLink(plan);
   if (before?.kind === 'foreign') return refused(refusal('site-link-foreign', `${currentLink} is ${before.what}.`));
-  // A repeat changes nothing that is served, and answers what was carried then.
+  // A repeat changes nothing that is served, and returns the digest of the file carried the first time.
   let flip = before?.directory === directory ? readFlip(directory) : null;
   if (flip === null) {
     const carried = carry === null ? ok(null) : await copyCarry(carry, directory);
@@ -87,7 +90,7 @@ async function copyCarry(
   return ok({ name: destination, digest: digestBytes(bytes.value) });
 }
 
-/** A name whose content has changed once holds no hash of it, whatever it looks like. */
+/** A name whose content has ever changed is not a content hash, whatever it looks like. */
 function reusedNames({ directory, manifest }: Linked, next: SiteManifest): readonly string[] {
   const digests = new Map(manifest.files);
   const changed = next.files.filter(

@@ -2,15 +2,15 @@
 export interface FileServerProtocol {
   readonly asks: {
     readonly hello: object;
-    /** Serves a link on the target's port, which stays while the server runs. `prefixes` are stripped. */
+    /** Serves a link on the target's port, which stays the same while the server runs. `prefixes` are stripped. */
     readonly serve: { readonly target: string; readonly link: string; readonly prefixes?: readonly string[] };
-    /** Whether the server's user can read a release and pass to its link. */
+    /** Whether the server's user can read a release and traverse the path to its link. */
     readonly reach: { readonly directory: string; readonly link: string };
     readonly forget: { readonly target: string };
     readonly stop: object;
   };
   readonly answers: {
-    /** `activation` names this one process, and no client of a route learns it. */
+    /** `activation` identifies this one process, and is never revealed to a route's clients. */
     readonly hello: { readonly pid: number; readonly build: string; readonly activation: string };
     readonly serve: { readonly port: number; readonly activation: string };
     readonly reach: 'reached';
@@ -25,7 +25,7 @@ export const ACTIVATION_PREFIX = 'files';
 export const isFileServer = (activation: string): boolean => activation.startsWith(`${ACTIVATION_PREFIX}-`);
 
 /**
- * Answered with the id of the release that the link names. The status is no success, because a route's observation
- * keeps the body only of others, and no error, whose body a proxy may replace.
+ * The server answers this path with the id of the linked release. The status is not 2xx, because an observation keeps
+ * only other bodies. It is not an error either, whose body a proxy may replace.
  */
 export const OBSERVATION = { path: (activation: string): string => `/.idunn-${activation}`, status: 300 } as const;

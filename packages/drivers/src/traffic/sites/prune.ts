@@ -7,8 +7,8 @@ import { type EarlierAssets, MANIFEST, readFlip } from './layout.ts';
 import { ownManifest, readLink } from './link.ts';
 
 /**
- * Deletes only what this target made. A directory loses its name first, so none that may be flipped to is ever half
- * there. One that is needed only for its old assets keeps those and nothing else.
+ * Deletes only directories that this target created. Each is renamed first, so a flip never finds a half-deleted one. A
+ * directory that is needed only for its old assets keeps just those.
  */
 export async function pruneReleases(plan: StaticPlan, keep: readonly string[], nowMs: number): Promise<void> {
   const releaseRoot = resolve(plan.site.releaseRoot);
@@ -27,7 +27,7 @@ export async function pruneReleases(plan: StaticPlan, keep: readonly string[], n
   }
 }
 
-/** The assets, the directories above them, and the manifest, which says whose directory it is. */
+/** The assets, their parent directories, and the manifest, which identifies the directory's owner. */
 function neededIn(directory: string, assets: readonly EarlierAssets[]): ReadonlySet<string> {
   const needed = new Set([directory, join(directory, MANIFEST)]);
   for (const { artifact, files } of assets) {

@@ -4,7 +4,7 @@ import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere } from '../../system/files.ts';
 import { Turns } from '../../system/turns.ts';
 
-/** A site whose route is to answer from its link. */
+/** A site whose route should serve from its link. */
 export interface RoutedSite {
   readonly target: string;
   readonly link: string;
@@ -14,7 +14,7 @@ export interface RoutedSite {
 
 const SCHEMA = 'idunn.routed-sites/v1';
 
-/** The sites that have a route. It is written before the route changes, so the next daemon goes on from it (I6). */
+/** The sites that have a route. Written before the route changes, so that the next daemon can resume from it (I6). */
 export class SiteRouteStore {
   readonly #file: string;
   readonly #turns = new Turns();
@@ -33,7 +33,7 @@ export class SiteRouteStore {
     }
   }
 
-  /** `null` takes the target out. */
+  /** `null` removes the target. */
   write(target: string, site: RoutedSite | null): Promise<Outcome<'written'>> {
     return this.#turns.take('', async () => {
       const before = this.read();

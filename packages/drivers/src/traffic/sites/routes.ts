@@ -27,12 +27,12 @@ export interface SiteRoutesOptions {
 
 const AGAIN_MS = { first: 100, most: 5_000 } as const;
 
-/** Keeps the running file server the one member of each site's route. A flip changes nothing here. */
+/** Keeps the running file server as the only member of each site's route. A flip changes nothing here. */
 export class SiteRoutes {
   readonly #options: SiteRoutesOptions;
   readonly #book: SiteRouteStore;
   readonly #turns = new Turns();
-  /** Withdraws the next attempt, by target. */
+  /** By target: cancels the next retry. */
   readonly #retries = new Map<string, () => void>();
   #followed: string | null = null;
   #isClosed = false;
@@ -56,14 +56,19 @@ export class SiteRoutes {
     return sites.ok ? (sites.value.get(target)?.route ?? null) : null;
   }
 
-  /** Brings every route on record to the running server, and tries for ever (I9). Without any it starts none. */
+  /**
+   * Points every recorded route at the running server, retrying forever (I9). Starts no server if there are no routes.
+   */
   resume(): void {
     const sites = this.#book.read();
     if (!sites.ok) this.#options.log(sites.refusal.reason);
     else for (const target of sites.value.keys()) void this.#mend(target, AGAIN_MS.first);
   }
 
-  /** Whether the file server can read the release, and the route be published. Nothing that is served changes. */
+  /**
+   * Checks that the file server can read the release and that the route can be published. Changes nothing that is
+   * served.
+   */
   check(plan: StaticPlan, directory: string): Promise<Outcome<'fit'>> {
     const { server, port } = this.#options;
     const { target, route, site } = plan;
@@ -77,7 +82,7 @@ export class SiteRoutes {
       if (read.kind === 'unknown') return refused(refusal('route-unreadable', read.because));
       if (read.kind === 'seen' && hasService(read.value.members)) return taken(route);
       const staged = await port.stage(target, route, []);
-      // A first deployment that ends before its flip leaves no claim on the address.
+      // Remove a new route again, so that a first deployment that ends before its flip does not keep the address.
       const removed = staged.ok && read.kind === 'absent' ? await port.remove(route.name) : staged;
       return removed.ok ? ok('fit') : removed;
     });
@@ -105,7 +110,7 @@ export class SiteRoutes {
     });
   }
 
-  /** The release that one request through the route is answered from. */
+  /** The release from which a request through the route is served. */
   async served({ route }: StaticPlan): Promise<Evidence<string>> {
     if (route === null) return absent;
     const { port } = this.#options;
@@ -125,7 +130,7 @@ export class SiteRoutes {
     for (const withdraw of this.#retries.values()) withdraw();
   }
 
-  /** The record goes last, because it says which route is the target's. */
+  /** Deletes the record last, because it identifies the target's route. */
   async #withdraw(target: string): Promise<Outcome<'withdrawn'>> {
     const { server, port } = this.#options;
     const route = this.routeOf(target);
@@ -156,13 +161,13 @@ export class SiteRoutes {
 
   async #publish({ target, link, route, drainMs }: RoutedSite): Promise<Outcome<RouteMember>> {
     const { server, port } = this.#options;
-    // The file server strips the prefix, because behind a proxy that does, /app and /app/ look alike.
+    // The file server strips the prefix itself, because behind a proxy that strips it, /app and /app/ look the same.
     const { stripPrefix, ...unstripped } = route;
     const serving = await server.ask('serve', { target, link, prefixes: (stripPrefix && route.prefixes) ?? [] });
     if (!serving.ok) return serving;
     const { activation } = serving.value;
     const backend = { host: '127.0.0.1', port: serving.value.port };
-    // The key covers the contract, so reading the route back tells whether anything is to be published.
+    // The key covers the contract, so reading the route back shows whether anything needs publishing.
     const incarnation = `${target}@${digestJson({ route, activation, backend })}` as const;
     const member = { incarnation, activation, backend };
     const read = await port.read(route.name);

@@ -4,8 +4,8 @@ import type { SiteHeaders } from '@idunn/release';
 const PACKAGE_STORES: ReadonlySet<string> = new Set(['.pnpm', '.bun']);
 
 /**
- * The index of the name that keeps a path from being served, or -1. A name with a dot in front is hidden, because a
- * site may be a whole repository. `dotfiles` are the recipe's exceptions.
+ * The index of the path segment that keeps a path from being served, or -1. Names that start with a dot are hidden,
+ * because a site may be a whole repository. `dotfiles` are the recipe's exceptions.
  */
 export const hiddenAt = (names: readonly string[], dotfiles: readonly string[]): number =>
   names.findIndex((name, at) => {

@@ -8,7 +8,7 @@ const NAME_LENGTH_LIMIT = 200;
 /** Git, GitHub and macOS leave these in many sites, and no page asks for them. */
 const BOOKKEEPING = /^\.(?:git(?:ignore|attributes|keep|modules|hub)|nojekyll|DS_Store)$/;
 
-/** What the site will not do although its files or its recipe suggest it. `root` is the installed artifact. */
+/** Warns where the site will not do what its files or its recipe suggest. `root` is the installed artifact. */
 export function siteWarnings({ site, route }: StaticPlan, root: string, files: readonly ArtifactFile[]): string[] {
   const { headers = [], dotfiles = [] } = site;
   if (route === null) {

@@ -7,13 +7,13 @@ export interface Destination {
 
 export const placeOf = ({ host, port }: Destination): string => `${host}:${port}`;
 
-/** What a CONNECT request names, as `host:port`; `null` for anything else. */
+/** Parses the `host:port` of a CONNECT request. Returns `null` for anything else. */
 export function connectDestination(authority: string): Destination | null {
   const match = /^([A-Za-z0-9.-]{1,255}):([0-9]{1,5})$/.exec(authority);
   return match === null ? null : { host: (match[1] ?? '').toLowerCase(), port: Number(match[2]) };
 }
 
-/** What a request in absolute form names; `null` unless it is plain http without a user. */
+/** Parses a request target in absolute form. Returns `null` unless it is plain http without credentials. */
 export function requestDestination(target: string): (Destination & { readonly path: string }) | null {
   if (!URL.canParse(target)) return null;
   const url = new URL(target);
@@ -22,6 +22,6 @@ export function requestDestination(target: string): (Destination & { readonly pa
   return { host: url.hostname, port, path: `${url.pathname}${url.search}` };
 }
 
-/** Only exactly what the profile lists: no suffix, no other port, no address in place of a name (I11). */
+/** Allows only exact matches with the profile: no suffix, no other port, and no IP address in place of a name (I11). */
 export const isAdmitted = ({ hosts }: NetworkProfile, { host, port }: Destination): boolean =>
   hosts.some((admitted) => admitted.host === host && admitted.port === port);

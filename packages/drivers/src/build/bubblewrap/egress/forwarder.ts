@@ -2,11 +2,10 @@ import { spawn } from 'node:child_process';
 import { connect, createServer } from 'node:net';
 
 /**
- * Runs inside the sandbox, before the step's program: gives the way out, a Unix socket, the loopback address that
- * programs know how to use as their proxy. It grants nothing: whoever ends it only loses the way out. This file stands
- * alone in the sandbox, so it imports nothing of ours.
- *
- * Words: the socket's path, the port, the program and its words.
+ * Runs inside the sandbox and starts the step's program. Exposes the egress proxy's Unix socket on a loopback address,
+ * which programs can use as their proxy. It grants nothing: a step that kills it only loses network access. This file
+ * is mounted alone in the sandbox, so it imports none of our code. Arguments: the socket's path, the port, the program
+ * and its arguments.
  */
 const [socket, port, program, ...words] = process.argv.slice(2);
 if (socket === undefined || port === undefined || program === undefined) throw new TypeError('three words are needed');
@@ -23,6 +22,6 @@ server.listen({ host: '127.0.0.1', port: Number(port) }, () => {
     console.error(`${program}: ${message}`);
     process.exit(127);
   });
-  // The exit is carried on; a signal in the way of shells, as bubblewrap does too.
+  // Pass on the exit status. Encode a signal as shells and bubblewrap do.
   child.once('exit', (code, signal) => process.exit(code ?? (signal === 'SIGKILL' ? 137 : 128)));
 });

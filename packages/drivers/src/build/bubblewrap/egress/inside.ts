@@ -9,19 +9,19 @@ const SOCKET = `${PLACES.egress}/socket`;
 const fromSource = import.meta.url.endsWith('.ts');
 const FORWARDER = fromSource ? 'forwarder.ts' : 'forwarder.js';
 
-/** What a sandbox with a network is shown beside everything else: the way out and the program that opens it. */
+/** The extra mounts of a sandbox with a network: the egress socket, the forwarder and its Node. */
 export const egressShown = (socket: string): readonly Shown[] => [
   { kind: 'read-only', source: process.execPath, destination: NODE },
   {
     kind: 'read-only',
     source: fileURLToPath(new URL(`./${FORWARDER}`, import.meta.url)),
-    // By this name Node takes it for a module, wherever no package says so.
+    // This extension makes Node load the file as an ES module without a package.json.
     destination: `${PLACES.egress}/${fromSource ? 'forwarder.mts' : 'forwarder.mjs'}`,
   },
   { kind: 'read-only', source: socket, destination: SOCKET },
 ];
 
-/** Before the step's program. */
+/** The command prefix that runs the step's program under the forwarder. */
 export const throughEgress: readonly string[] = [
   NODE,
   `${PLACES.egress}/${fromSource ? 'forwarder.mts' : 'forwarder.mjs'}`,

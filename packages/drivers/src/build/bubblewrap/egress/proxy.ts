@@ -11,27 +11,27 @@ import type { NetworkProfile } from '@idunn/release';
 import { connectDestination, type Destination, isAdmitted, placeOf, requestDestination } from './destination.ts';
 import { forgetSocket, listenIn } from './socket.ts';
 
-/** A connection that is silent in both directions for so long is given up. */
+/** Idle timeout for a connection with no traffic in either direction. */
 const SILENCE_MS = 120_000;
 const CONNECT_MS = 30_000;
 const HEADERS_LIMIT_BYTES = 16_384;
-/** Refused places that are told by name; a step that asks for more of them is not told of each. */
+/** Maximum number of distinct refusals that are logged for a step. */
 const TOLD_LIMIT = 100;
 
 export interface Egress {
   /** The socket's path on the host. */
   readonly socket: string;
-  /** Places that were connected to, in order of name. */
+  /** The `host:port` destinations that were connected to, sorted. */
   contacted(): readonly string[];
-  /** Why something was refused last, as a sentence; `null` if nothing was. */
+  /** The reason for the last refusal, as a sentence. `null` if nothing was refused. */
   refused(): string | null;
   close(): Promise<void>;
 }
 
 /**
- * The only way out of a sandbox: a proxy on a Unix socket that connects to exactly the places of a profile, by CONNECT
- * or by plain requests in absolute form, within the profile's limits. Names are resolved here; the sandbox has no
- * resolver. A step's connections end with it.
+ * Opens a sandbox's only network access: an HTTP proxy on a Unix socket. It connects only to the profile's
+ * destinations, within the profile's limits, by CONNECT or by plain requests in absolute form. The proxy resolves
+ * names, because the sandbox has no resolver. A step's connections end with the step.
  */
 export async function openEgress(
   directory: string,

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 
 const NAME = 'egress.sock';
 
-/** Listens in the directory, whatever its path's length: the socket is named through the open directory. */
+/**
+ * Listens on a socket in the directory. Binds through the directory's descriptor, to avoid the length limit of socket
+ * paths.
+ */
 export async function listenIn(directory: string, server: Server): Promise<string> {
   await forgetSocket(directory);
   const handle = await open(directory);
@@ -17,7 +20,7 @@ export async function listenIn(directory: string, server: Server): Promise<strin
     await handle.close();
   }
   const socket = join(directory, NAME);
-  // Whoever reaches the directory may connect: Idunn itself, and the one step that it is shown to.
+  // The directory controls access. Only Idunn and the one step that has the socket mounted can reach it.
   await chmod(socket, 0o666);
   return socket;
 }

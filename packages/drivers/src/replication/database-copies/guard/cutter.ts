@@ -8,16 +8,17 @@ import type { Guarded } from './protocol.ts';
 import { type Cursor, spooled, writeCursor } from './spool.ts';
 
 /**
- * Cuts one database into pieces. It always has a read transaction open that began at or before the last commit which it
- * has cut. No checkpoint passes that commit, and SQLite begins a new log only once all of the old one is checkpointed.
- * So whoever checkpoints, and however, no frame is overwritten before it is in a piece.
+ * Cuts one database into pieces, i.e. writes its committed pages to spool files. It always holds a read transaction
+ * that began at or before the last commit that it has cut. No checkpoint can pass that commit, and SQLite restarts the
+ * log only once all of it is checkpointed. So no checkpoint, by any process, lets a frame be overwritten before it is
+ * in a piece.
  */
 export class Cutter {
   cursor: Cursor;
-  /** Of a full copy that is being written. */
+  /** The progress of a full copy that is being written. */
   percent: number | null = null;
   database: OpenDatabase | null = null;
-  /** As the last cut saw it. */
+  /** The log index as of the last cut. */
   index: LogIndex | null = null;
   untilMs = 0;
   /** When the last piece was cut, by the monotonic clock. */
@@ -26,7 +27,7 @@ export class Cutter {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   #endReading: (() => void) | null = null;
-  /** The reader has been open since the cursor's commit was cut. */
+  /** True if a read transaction has been open continuously since the cursor's commit was cut. */
   #isUnbroken = false;
 
   constructor(place: Guarded, cursor: Cursor, clock: Clock, signal: AbortSignal) {
@@ -42,7 +43,7 @@ export class Cutter {
     this.cursor = cursor;
   }
 
-  /** Opens the database that lies in the place now. */
+  /** Opens the database that is currently at the path. */
   async open(): Promise<OpenDatabase | null> {
     if (await this.#isOverwritten()) {
       await this.move({ log: null });
@@ -55,14 +56,17 @@ export class Cutter {
     return this.database;
   }
 
-  /** With nothing left to checkpoint before our reader, SQLite does not write to the file. So `cp` or the like did. */
+  /**
+   * Detects a write from outside SQLite, such as by `cp`. SQLite does not write to the file while nothing before our
+   * reader is left to checkpoint.
+   */
   async #isOverwritten(): Promise<boolean> {
     const { database, index } = this;
     if (database === null || index === null || !this.#isUnbroken || index.copiedBack < index.frames) return false;
     return (await database.files.database.stat()).mtimeMs !== index.modifiedMs;
   }
 
-  /** The database is exactly the cursor's position. */
+  /** Declares that the database is exactly at the cursor's position. */
   async adopt(): Promise<void> {
     const database = await this.open();
     const index = database === null ? null : await readIndex(database.files);
@@ -96,7 +100,10 @@ export class Cutter {
     this.untilMs = untilMs;
   }
 
-  /** A full copy needs no old frame, so the log must not grow while none can be made. */
+  /**
+   * Ends our read transaction. A full copy needs no old frames, so the log must not grow while that copy cannot be
+   * made.
+   */
   #letLogGo(database: OpenDatabase): void {
     this.#endReading?.();
     this.#endReading = null;
@@ -116,7 +123,7 @@ export class Cutter {
     if (to === null) throw new Error('it needs a full copy');
     const head = { from: after === null ? 0 : to - 1, to, pageBytes: index.pageBytes, pages: index.pages, untilMs };
     const pages = after === null ? this.#counted(allPages(files, index), index) : changedPages(files, index, after);
-    // What the bucket gets is on this disk first, so that a power cut cannot leave the database behind its copy (R7).
+    // Sync the data locally before it is uploaded, so that a power cut cannot leave the database behind its copy (R7).
     const synced = [files.log, ...(after === null ? [files.database] : [])].map((file) => file.datasync());
     const done = await Promise.allSettled([writePiece(spooled(this.#place.directory, head), head, pages), ...synced]);
     for (const each of done) if (each.status === 'rejected') throw each.reason;
@@ -133,7 +140,7 @@ export class Cutter {
     return (this.#isUnbroken && log.frames === 0) || (await holds(files, log, index.pageBytes)) ? log.frames : null;
   }
 
-  /** A program may make its database late. One that has vanished keeps its last copy. */
+  /** A program may create its database late. A database that has vanished keeps its last copy. */
   async #cutNothing(fullAt: number | null, untilMs: number): Promise<void> {
     if (this.cursor.inode !== null) throw new Error('it is missing');
     if (this.cursor.log !== null) return;
@@ -159,14 +166,15 @@ export class Cutter {
     this.index = null;
     this.#endReading = null;
     this.#isUnbroken = false;
-    // It is closed all the same, and SQLite then does with the log what it would do without us.
+    // On failure, close anyway. SQLite then treats the log as it would without us.
     if (database !== null && index !== null) await this.#takeLogAlong(database, index).catch(() => {});
     await database?.close();
   }
 
   /**
-   * Without us, the last connection would have emptied the log before the file was renamed. Now SQLite would apply it
-   * to the next file in the place. A commit after the last cut may be that file's, and then the log stays.
+   * Empties the log of a database that was renamed, as the last connection would have done without us. Otherwise SQLite
+   * would apply the log to the next file at that path. A commit after the last cut may belong to that file, and then
+   * the log is kept.
    */
   async #takeLogAlong(database: OpenDatabase, last: LogIndex): Promise<void> {
     if (database.isCurrent || isThere(join(this.#place.root, RESTORING))) return;

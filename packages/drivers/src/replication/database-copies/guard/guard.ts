@@ -10,16 +10,19 @@ import { settleLog, tidyLog } from './new-log.ts';
 import { type CutAnswer, type CutOrder, type Guarded, type HoldOrder, LOG_LIMIT_BYTES } from './protocol.ts';
 import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn } from './spool.ts';
 
-/** A cut that takes longer is answered as at work. */
+/** A cut that takes longer is reported as `at-work`. */
 const ANSWER_MS = 1_000;
-/** Without an order for so long, as while the daemon or the bucket is away, it cuts by itself to keep the log short. */
+/**
+ * After this long without an order, e.g. while the daemon or the bucket is unreachable, the guard cuts on its own to
+ * keep the log short.
+ */
 const ALONE_MS = 5_000;
-/** The least time between two holds of the writers. */
+/** Minimum time between two blocks of the writers. */
 const HOLD_EVERY_MS = 1_000;
-/** A database that nobody has written for so long is checkpointed whole. */
+/** A database without writes for this long is fully checkpointed. */
 const QUIET_MS = 5_000;
 const WAITING_LIMIT = 1_000;
-/** Changes that wait may take so much space, or as much as the database. */
+/** Spooled changes may use this much space, or the size of the database if that is larger. */
 const SPOOL_LIMIT_BYTES = 256 * 1_048_576;
 
 /** Carries out the orders for one database, one after the other. */
@@ -49,11 +52,11 @@ export class LogGuard {
 
   async hold(order: HoldOrder): Promise<{ readonly base: StorePosition | null }> {
     const known = this.#cutter?.cursor;
-    // A full copy may have the turn for minutes.
+    // Reply without queueing, because a full copy may block the queue for minutes.
     if (known?.stamp === order.stamp && this.#cutter?.database !== null) return { base: known.base };
     return this.#inTurn(async () => {
       const cutter = await this.#under(order);
-      // The first cut says what is wrong with a database that cannot be opened.
+      // If the database cannot be opened, the first cut reports why.
       await cutter.open().catch(() => {});
       return { base: cutter.cursor.base };
     });
@@ -64,14 +67,15 @@ export class LogGuard {
     const earlier = this.#cutting?.order;
     const done = (): void => {
       this.#cutting = null;
-      // After the answer has gone out.
+      // Tidy the log after the reply has been sent.
       if (order.mayTidy) this.#timers.after(1, () => void this.#inTurn(() => this.#tidy()).catch(() => {}));
     };
     this.#cutting ??= { order, answer: this.#inTurn(() => this.#cut(order)).finally(done) };
     const answer = await within(this.#timers, ANSWER_MS, this.#cutting.answer);
     if (answer === 'late') return { kind: 'at-work', percent: this.#cutter?.percent ?? null };
     if (earlier === undefined || answer.kind !== 'cut') return answer;
-    // Where every cut is slow, nothing would be uploaded if each order waited for its own.
+    // Reuse the earlier cut's result. If every cut is slow and each order waited for its own, nothing would be
+    // uploaded.
     const fits = earlier.stamp === order.stamp && earlier.stored === order.stored && earlier.highest === order.highest;
     return fits && answer.waiting.length > 0 ? { ...answer, isEarlier: true } : this.cut(order);
   }
@@ -101,7 +105,7 @@ export class LogGuard {
     });
   }
 
-  /** Cuts go on meanwhile: a reader of its own keeps the pages as they were. */
+  /** Cuts continue during the snapshot, whose own read transaction preserves the pages. */
   async snapshot(order: HoldOrder, file: string): Promise<{ readonly position: number } | null> {
     const begun = await this.#inTurn(async () => {
       const cutter = await this.#under(order);
@@ -135,7 +139,10 @@ export class LogGuard {
     });
   }
 
-  /** The cutter, with a cursor of the order's stamp. It goes on where its pieces are those that follow the source. */
+  /**
+   * The cutter, with a cursor for the order's stamp. The cursor continues if its pieces follow on from the order's
+   * source, and is reset otherwise.
+   */
   async #under({ stamp, source }: HoldOrder): Promise<Cutter> {
     const { directory } = this.#place;
     const none = { stamp: 0, position: 0, base: null, inode: null, log: null };
@@ -160,7 +167,10 @@ export class LogGuard {
     if (await tidyLog(this.#cutter, limitBytes, this.#timers)) this.#heldMs = this.#clock.monotonicMs();
   }
 
-  /** A bucket that is away for long must not fill the disk. A full piece stays: it may be on its way. */
+  /**
+   * Drops spooled changes over the limit, so that a long bucket outage cannot fill the disk. A full piece is kept,
+   * because it may be uploading.
+   */
   async #limitSpool(): Promise<void> {
     if (this.#cutter === null) return;
     const { index, cursor } = this.#cutter;
@@ -177,7 +187,7 @@ export class LogGuard {
       await this.#inTurn(() => this.#limitSpool()).catch(() => {});
       if (this.#last !== null && this.#clock.monotonicMs() - this.#last.atMs < ALONE_MS) continue;
       this.#last ??= { atMs: Number.NEGATIVE_INFINITY, logLimitBytes: LOG_LIMIT_BYTES };
-      // What fails here fails for the next order too, which reports it.
+      // Ignore errors here. The next order hits the same error and reports it.
       await this.#inTurn(async () => {
         await this.#cutter?.cut(null);
         await this.#tidy();

@@ -12,7 +12,7 @@ const GONE = { everyMs: 10, times: 500 } as const;
 
 type Asks = GuardProtocol['asks'];
 
-/** The daemon's side of the guard process, which is started whenever it is asked for and none runs. */
+/** The daemon's client for the guard process. Starts the process on demand if none runs. */
 export class GuardLink {
   readonly #link: ControlLink<GuardProtocol>;
   readonly #timers: Timers;
@@ -28,7 +28,7 @@ export class GuardLink {
     this.#link = new ControlLink({ ...NAME, ...unheard, controlSocket: control, greeting: {}, timers });
   }
 
-  /** Throws what the guard refuses, and its silence. */
+  /** Throws if the guard refuses or does not reply. */
   async ask<O extends keyof Asks>(op: O, ask: Asks[O], withinMs = ANSWER_MS): Promise<GuardProtocol['answers'][O]> {
     this.#reaching ??= this.#reach().finally(() => {
       this.#reaching = null;

@@ -9,7 +9,7 @@ const FRAME_HEAD_BYTES = 24;
 const INDEX_HEAD_BYTES = 48;
 const INDEX_VERSION = 3_007_000;
 const READ_BYTES = 1_048_576;
-/** A head of the index is torn only while a writer stores it. */
+/** The index header is inconsistent only while a writer updates it. */
 const INDEX_TRIES = 100;
 
 /** A place in one log: its salts, a number of frames, and the checksum of the last of them. */
@@ -20,15 +20,15 @@ export interface LogPlace {
 }
 
 /**
- * What SQLite itself counts as committed. The log alone does not tell: a writer that is killed leaves frames in it
- * with a commit mark and good checksums, which the next writer overwrites.
+ * The commit state according to SQLite's log index. The log alone is not reliable: a killed writer leaves frames with a
+ * commit mark and valid checksums, which the next writer overwrites.
  */
 export interface LogIndex extends LogPlace {
   /** Frames that a checkpoint has copied into the database file. */
   readonly copiedBack: number;
   readonly pageBytes: number;
   readonly pages: number;
-  /** Of the database file, read after all the rest. */
+  /** The database file's mtime, read after all other fields. */
   readonly modifiedMs: number;
 }
 
@@ -45,8 +45,9 @@ async function readAt(file: FileHandle, position: number, length: number): Promi
 }
 
 /**
- * Both copies of the head, and the count of frames copied back; `null` when a writer came between. The head is read
- * again after the count, as SQLite does: a checkpoint that saw a later commit leaves out the pages of that commit.
+ * Reads both copies of the index header and the count of checkpointed frames. Returns `null` if a writer interfered.
+ * The header is reread after the count, as SQLite does, because a checkpoint that saw a later commit omits that
+ * commit's pages.
  */
 function headOfIndex({ fd }: FileHandle): Buffer | null {
   const [head, again] = [Buffer.alloc(2 * INDEX_HEAD_BYTES + 4), Buffer.alloc(INDEX_HEAD_BYTES)];
@@ -90,7 +91,7 @@ export async function holds(files: DatabaseFiles, place: LogPlace, pageBytes: nu
   return head.toString('hex', 8) === place.salts + place.checksum && head.readUInt32BE(4) !== 0;
 }
 
-/** The newest page of each number in the frames after `after`, up to the commit that `index` names. */
+/** The newest version of each page in the frames after `after`, up to the commit that `index` names. */
 export async function* changedPages(
   files: DatabaseFiles,
   index: LogIndex,
@@ -110,7 +111,7 @@ export async function* changedPages(
     }
     yield batch.filter(isFirst);
   }
-  // A new log shows in the index before it overwrites a frame.
+  // A log restart appears in the index before any frame is overwritten.
   const isSame = (await readIndex(files)).salts === index.salts && (await holds(files, index, index.pageBytes));
   if (!isSame) throw new LogLost();
 }
@@ -124,7 +125,7 @@ export async function* allPages(files: DatabaseFiles, index: LogIndex): Pages {
     fromLog += batch.length;
     yield batch;
   }
-  // Only the page of SQLite's locks may be in neither file.
+  // Only SQLite's lock-byte page may be missing from both files.
   if (pages > (await files.database.stat()).size / pageBytes + fromLog + 1) throw new Error('it is cut short');
   const atOnce = READ_BYTES / pageBytes;
   for (let before = 0; before < pages; before += atOnce) {
@@ -139,7 +140,7 @@ export async function* allPages(files: DatabaseFiles, index: LogIndex): Pages {
   }
 }
 
-/** Frames were overwritten before they were read, so only a full copy can go on. */
+/** Frames were overwritten before they were read, so copying can continue only with a full copy. */
 export class LogLost extends Error {
   constructor() {
     super('its log was begun anew while it was read');

@@ -1,4 +1,7 @@
-/** The guard process: it alone opens the databases that are copied, knows no bucket, and outlives the daemon. */
+/**
+ * The guard process. It is the only part of Idunn that opens the copied databases. It has no access to the bucket, and
+ * outlives the daemon.
+ */
 import { closeSync, existsSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -28,7 +31,7 @@ const guards = new Map<string, LogGuard>();
 const releases = new Turns();
 const sockets = new Set<Socket>();
 
-/** A guard that is being released has closed its database before the next one opens it. */
+/** Serialized, so that a released guard closes its database before the next one opens it. */
 const guardOf = (place: Guarded): Promise<LogGuard> =>
   releases.take(place.directory, async () => {
     const { root, path, directory } = place;
@@ -69,7 +72,10 @@ const handlers: Handlers = {
   end: async () => void timers.after(1, end),
 };
 
-/** It closes no database: the last connection would checkpoint and delete the log, which a next guard can go on in. */
+/**
+ * Exits without closing any database. The last connection would checkpoint and delete the log, from which the next
+ * guard could continue.
+ */
 function end(): void {
   process.kill(process.pid, 'SIGKILL');
 }
@@ -91,7 +97,7 @@ function tell(line: object): void {
     writeSync(READY_DESCRIPTOR, `${JSON.stringify(line)}\n`);
     closeSync(READY_DESCRIPTOR);
   } catch {
-    // Its starter has died; the next daemon finds the socket.
+    // The daemon that started this process has died. The next daemon finds the socket.
   }
 }
 
@@ -99,7 +105,7 @@ const held = holdLock(lock);
 if (held.kind === 'held') {
   await listenPrivately(control, timers, serve);
   tell({ ready: true });
-  // It is needed for as long as a daemon is linked or a database is guarded, and its fleet's files are there.
+  // Keep running while a daemon is connected or a database is guarded, and the fleet's files still exist.
   do await pause(timers, LOOK_MS);
   while (sockets.size + guards.size > 0 && existsSync(lock));
   held.release();

@@ -16,7 +16,7 @@ export function readMarkRow(database: DatabaseSync): Mark | null {
 export const isSameMark = (a: Mark, b: Mark | null): boolean =>
   a.stamp === b?.stamp && a.marker === b.marker && a.release === b.release;
 
-/** Durable when it returns. Closing the connection undoes a transaction that failed. */
+/** Durable on return. Closing the connection rolls back a failed transaction. */
 export function writeMarkRow(database: DatabaseSync, mark: Mark): void {
   if (isSameMark(mark, readMarkRow(database))) return;
   database.exec(`PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; BEGIN IMMEDIATE; ${CREATE}`);

@@ -4,22 +4,23 @@ import type { Cutter } from './cutter.ts';
 import { readIndex } from './log.ts';
 import type { OpenDatabase } from './open-database.ts';
 
-/** As SQLite's own automatic checkpoint, which the SDK turns off. */
+/** The same threshold as SQLite's automatic checkpoint, which the SDK turns off. */
 const CHECKPOINT_FRAMES = 1_000;
-/** Writers are held only for so much that is not yet checkpointed, and for so long. */
+/** Writers are blocked only if at most `mostBytes` remain to be checkpointed, and for at most `mostMs`. */
 const HOLD = { mostBytes: 16 * 1_048_576, mostMs: 1_000 } as const;
 const LOCK = { tries: 25, everyMs: 1 } as const;
 
 /**
- * Checkpoints what was cut. A log beyond `limitBytes` ends only if writers pause, so they are held for one small cut
- * and checkpoint; the next write then begins a new log. Answers whether they were held. No piece depends on any of it.
+ * Checkpoints the frames that were cut. A log larger than `limitBytes` can restart only if writers pause, so they are
+ * blocked for one small cut and checkpoint. The next write then starts a new log. Returns whether writers were blocked.
+ * No piece depends on this.
  */
 export async function tidyLog(cutter: Cutter, limitBytes: number, timers: Timers): Promise<boolean> {
   const { database, index } = cutter;
   if (database === null || index === null || index.copiedBack >= index.frames) return false;
   const isLong = index.frames * index.pageBytes >= limitBytes;
   if (isLong || index.frames - index.copiedBack >= CHECKPOINT_FRAMES) database.checkpoint();
-  // A long read of the program's keeps the log, whatever the writers do.
+  // A long read by the program pins the log, so blocking the writers would not help.
   if (!isLong || (await readIndex(database.files)).copiedBack === index.copiedBack) return false;
   if (!(await holdWriters(database, timers))) return false;
   const letGo = (): void => {
@@ -31,7 +32,7 @@ export async function tidyLog(cutter: Cutter, limitBytes: number, timers: Timers
     if ((held.frames - held.copiedBack) * held.pageBytes > HOLD.mostBytes) return false;
     await cutter.cut(null);
     database.checkpoint();
-    // The reader that begins now needs nothing of the log.
+    // Cut again, so that our new read transaction does not pin the log.
     await cutter.cut(null);
     return true;
   } finally {
@@ -40,7 +41,7 @@ export async function tidyLog(cutter: Cutter, limitBytes: number, timers: Timers
   }
 }
 
-/** Brings all of the log into the file, so that the file alone is the database, as its owner may take it to be. */
+/** Checkpoints the whole log, so that the database file is complete by itself, as its owner may assume. */
 export async function settleLog(cutter: Cutter): Promise<void> {
   const { database, index } = cutter;
   if (database === null || index === null || index.copiedBack >= index.frames) return;

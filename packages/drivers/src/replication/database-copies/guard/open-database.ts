@@ -12,21 +12,21 @@ export interface DatabasePlace {
   readonly path: string;
 }
 
-/** SQLite waits in this process's one thread, so only briefly. */
+/** Short, because SQLite's busy wait blocks this process's only thread. */
 const BUSY_MS = 20;
 const SQLITE_NOTADB = 26;
 const UNREADABLE =
   'it is encrypted or no SQLite database; only a store of kind "files" can hold such a file in a region';
 
 /**
- * POSIX locks of a process fall when it closes any descriptor of the file. So nothing else uses a database while its
- * plain descriptors are opened or closed, and those are closed after its connections.
+ * A process loses its POSIX locks on a file when it closes any descriptor of that file. So nothing else may use a
+ * database while its plain descriptors are opened or closed, and they are closed after its connections.
  */
 const turns = new Turns();
 const inTurn = <T>({ root, path }: DatabasePlace, act: () => Promise<T>): Promise<T> =>
   turns.take(join(root, path), act);
 
-/** Opens a database through no link; `null` when it is missing or still empty. */
+/** Opens a database without following symlinks. Returns `null` if it is missing or still empty. */
 function connect({ root, path }: DatabasePlace): DatabaseSync | null {
   using directory = pinDirectory(root, dirname(path));
   const name = `${directory?.path}/${basename(path)}`;
@@ -36,7 +36,7 @@ function connect({ root, path }: DatabasePlace): DatabaseSync | null {
   return openDatabase(name, BUSY_MS);
 }
 
-/** Uses a connection of its own; `null` when there is no database. */
+/** Runs `use` on a separate connection. Returns `null` if there is no database. */
 export function withConnection<T>(place: DatabasePlace, use: (database: DatabaseSync) => T): Promise<T | null> {
   return inTurn(place, async () => {
     using database = connect(place);
@@ -48,7 +48,7 @@ export function withConnection<T>(place: DatabasePlace, use: (database: Database
 export class OpenDatabase {
   readonly files: DatabaseFiles;
   readonly inode: string;
-  /** To hold the write lock. It never writes. */
+  /** The connection that takes the write lock. It never writes. */
   readonly keeper: DatabaseSync;
   readonly #place: DatabasePlace;
   readonly #all: DatabaseSync[];
@@ -91,16 +91,16 @@ export class OpenDatabase {
     });
   }
 
-  /** False once a path names another file: nobody writes to these any more. */
+  /** False once any of the three paths names a different file. Nothing writes to the open files after that. */
   get isCurrent(): boolean {
     const { database, log, index } = this.files;
     return this.#names('', database) && this.#names('-wal', log) && this.#names('-shm', index);
   }
 
-  /** The file has left its place without its log, and nobody has opened what lies there now. */
+  /** True if the database file was moved away without its log, and nobody has opened the file now at its path. */
   get hasLeftLog(): boolean {
     if (this.#names('', this.files.database) || !this.#names('-wal', this.files.log)) return false;
-    // Every connection in WAL mode holds a lock. A list that lacks our own tells nothing.
+    // Every connection in WAL mode holds a lock. The list is unreliable if it lacks our own.
     const locks = readFileSync('/proc/locks', 'utf8');
     return locks.includes(`:${this.inode} `) && !locks.includes(`:${this.#inodeAt('')} `);
   }
@@ -114,13 +114,19 @@ export class OpenDatabase {
     return this.#inodeAt(side) === fstatSync(fd, { bigint: true }).ino;
   }
 
-  /** Ends every reader, brings all of the log into this file, wherever it lies now, and empties the log. */
+  /**
+   * Ends all our read transactions, checkpoints the whole log into the open file even if it has moved, and truncates
+   * the log.
+   */
   emptyLog(): void {
     for (const connection of this.#all) if (connection.isTransaction) connection.exec('ROLLBACK');
     this.keeper.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
 
-  /** Begins a read transaction, and answers what ends it. No checkpoint passes the commit at which it began. */
+  /**
+   * Begins a read transaction, and returns a function that ends it. No checkpoint can pass the commit at which it
+   * began.
+   */
   read(): () => void {
     const reader = this.#spare();
     const end = (): void => {
@@ -138,7 +144,7 @@ export class OpenDatabase {
     return end;
   }
 
-  /** Waits for nobody. */
+  /** A passive checkpoint, which never blocks. */
   checkpoint(): void {
     const connection = this.#spare();
     this.#idle.push(connection);

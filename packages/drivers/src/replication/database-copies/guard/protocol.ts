@@ -6,7 +6,7 @@ import type { DatabasePlace } from './open-database.ts';
 /** A guard process that speaks another version is replaced, at the price of a full copy of each database. */
 export const GUARD_VERSION = 1;
 
-/** A log that has grown to this size is begun anew. */
+/** A log that reaches this size is restarted. */
 export const LOG_LIMIT_BYTES = 32 * 1_048_576;
 
 export interface Guarded extends DatabasePlace {
@@ -14,7 +14,7 @@ export interface Guarded extends DatabasePlace {
   readonly directory: string;
 }
 
-/** Every order says all, so that a guard process that is new understands it. */
+/** Every order is self-contained, so that a newly started guard process can execute it. */
 export interface HoldOrder extends Guarded {
   readonly stamp: number;
   readonly source: StorePosition | null;
@@ -24,22 +24,25 @@ export interface CutOrder extends HoldOrder {
   /** The newest position that the bucket can restore under `stamp`, and the highest that any of its pieces names. */
   readonly stored: number;
   readonly highest: number;
-  /** Checkpoints and a new log may follow the cut. */
+  /** If true, the guard may checkpoint and restart the log after the cut. */
   readonly mayTidy: boolean;
   readonly logLimitBytes: number;
 }
 
 export type CutAnswer =
-  /** `position` holds all that was committed before `untilMs`, and `waiting` leads to it or toward it. */
+  /**
+   * `position` contains everything committed before `untilMs`. `waiting` lists the spooled pieces that lead to it, or
+   * the first of them.
+   */
   | {
       readonly kind: 'cut';
       readonly position: number;
       readonly untilMs: number;
       readonly waiting: readonly Span[];
-      /** It was cut for an earlier order, and may lack what was committed before this one. */
+      /** The cut was made for an earlier order, and may lack commits made before this order. */
       readonly isEarlier?: true;
     }
-  /** `percent` is of a full copy. */
+  /** `percent` is the progress of a full copy. */
   | { readonly kind: 'at-work'; readonly percent: number | null };
 
 export interface GuardProtocol {
@@ -47,13 +50,13 @@ export interface GuardProtocol {
     readonly hello: object;
     readonly hold: HoldOrder;
     readonly cut: CutOrder;
-    /** The database is exactly `at`, and nobody has opened it. */
+    /** Declares that the database is exactly `at`, and has not been opened. */
     readonly adopt: Guarded & { readonly at: StorePosition };
     /** Cuts, and writes all pages at that position into `file`. */
     readonly snapshot: HoldOrder & { readonly file: string };
-    /** The next piece is to be a full one. */
+    /** Forces the next piece to be a full one. */
     readonly renew: HoldOrder;
-    /** `forget`: the database leaves its place. */
+    /** `forget`: the database is being moved out of the state root. */
     readonly release: Guarded & { readonly forget: boolean };
     readonly readMark: DatabasePlace;
     readonly writeMark: DatabasePlace & { readonly mark: Mark };

@@ -6,13 +6,16 @@ import { chainTo, isFull, nameOf, spanOf } from '../chain.ts';
 import type { Span } from '../piece.ts';
 import type { LogPlace } from './log.ts';
 
-/** How far a database was cut into pieces. It is durable before any upload, so never behind the bucket. */
+/**
+ * How far a database has been cut into pieces. The cursor is durable before any upload, so it is never behind the
+ * bucket.
+ */
 export interface Cursor extends StorePosition {
   /** The copy under an earlier stamp that the pieces build on. */
   readonly base: StorePosition | null;
-  /** The boot in which it was written. A power cut may have torn the pieces that waited then. */
+  /** The boot in which the cursor was written. A power cut may have corrupted the pieces spooled in that boot. */
   readonly boot?: string;
-  /** Of the database file; `null` when there was none. */
+  /** The database file's inode, or `null` if there was no file. */
   readonly inode: string | null;
   /** Where in the log `position` is; `null` when the next piece must be a full one. */
   readonly log: LogPlace | null;
@@ -23,10 +26,10 @@ export const readCursor = (directory: string): Promise<Cursor | null> => readNot
 export const writeCursor = (directory: string, cursor: Cursor): Promise<void> =>
   writeNote(join(directory, 'cursor.json'), cursor);
 
-/** Where a piece waits for its upload. It is not synced, and is worth nothing after a reboot. */
+/** The path of a piece that awaits upload. The file is not synced, so it is not trusted after a reboot. */
 export const spooled = (directory: string, span: Span): string => join(directory, 'spool', nameOf(span));
 
-/** Deletes what waits, but for the pieces after `stored` up to `position`. */
+/** Deletes all spooled pieces except those after `stored` up to `position`. */
 export async function pruneSpool(directory: string, stored: number, position: number): Promise<void> {
   const spool = join(directory, 'spool');
   await makePrivate(spool);
@@ -36,7 +39,7 @@ export async function pruneSpool(directory: string, stored: number, position: nu
   }
 }
 
-/** The files of the changes that wait, and the space that they take. */
+/** The files of the spooled change pieces, and their total size. */
 export async function changesIn(directory: string): Promise<{ readonly files: string[]; readonly bytes: number }> {
   const spans = (await readdir(join(directory, 'spool'))).flatMap((name) => spanOf(name) ?? []);
   const files = spans.filter((span) => !isFull(span)).map((span) => spooled(directory, span));

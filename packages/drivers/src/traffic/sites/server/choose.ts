@@ -3,7 +3,7 @@ import { lookup } from 'mime-types';
 import { hiddenAt } from '../rules.ts';
 import type { Release, ServedFile, Tree } from './release.ts';
 
-/** A file under the path that gives its type, with the tree that may hold compressed copies. */
+/** A file to serve, with the path that determines its type and the tree that may hold compressed copies. */
 export interface ChosenFile extends ServedFile {
   readonly path: string;
   readonly tree: Tree;
@@ -11,12 +11,12 @@ export interface ChosenFile extends ServedFile {
 
 export type Choice =
   | { readonly kind: 'file'; readonly found: ChosenFile }
-  /** No file has the path, so the request's headers chose. `found` is the fallback or the site's own 404 page. */
+  /** No file matches the path, so the request's headers decided. `found` is the fallback or the site's own 404 page. */
   | { readonly kind: 'missing'; readonly status: 200 | 404; readonly found: ChosenFile | null }
   | { readonly kind: 'redirect'; readonly location: string }
   | { readonly kind: 'malformed' };
 
-/** What answers a request's target, all from one release. */
+/** Chooses the response for a request's URL, using a single release. */
 export function choose(
   release: Release,
   prefixes: readonly string[],
@@ -33,7 +33,7 @@ export function choose(
   };
   const names = namesOf(raw.slice(prefix.length));
   if (names === null) return fallbackIf(isNavigation(headers)) ?? { kind: 'malformed' };
-  // Relative, so it holds behind any proxy, and can name no other host.
+  // Use a relative redirect, which works behind any proxy and cannot name another host.
   const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
   if (raw === prefix) return withSlash;
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
@@ -49,7 +49,7 @@ export function choose(
   return fallbackIf(isNavigation(headers) || mayWantPage(names.at(-1) ?? '', headers)) ?? notFound();
 }
 
-/** `null` of a path with a bad escape, a dot segment, or a name that no file has. */
+/** Returns `null` for a path with a bad escape, a dot segment, or a name that no file can have. */
 function namesOf(raw: string): readonly string[] | null {
   try {
     const names = raw.split('/').filter(Boolean).map(decodeURIComponent);
@@ -69,14 +69,20 @@ const fileAt = (release: Release, path: string, nowMs: number): ChosenFile | nul
   within(release.earlierWith(path, nowMs), path) ??
   within(release.tree, `${path}.html`);
 
-/** Endings of assets. Others, as in `/users/ada.lovelace` or `/sites/example.com`, may be routes of an app. */
+/**
+ * The media types of assets. Paths with other endings, as in `/users/ada.lovelace` or `/sites/example.com`, may be
+ * routes of an app.
+ */
 const ASSET = /^(?:image|font|audio|video)\/|css|javascript|json|wasm|xml$|pdf|zip|text\/plain/;
 
 /** Browsers send `Sec-Fetch-Mode` only over HTTPS and to localhost. Elsewhere they ask for HTML first. */
 const isNavigation = ({ 'sec-fetch-mode': mode, accept = '' }: IncomingHttpHeaders): boolean =>
   mode === undefined ? accept.startsWith('text/html') : mode === 'navigate';
 
-/** Of any other request: it accepts a page or states no preference, and its path does not end like an asset's. */
+/**
+ * For a request that is not a navigation: true if it accepts a page or states no preference, and its path does not end
+ * like an asset's.
+ */
 function mayWantPage(name: string, { 'sec-fetch-mode': mode, accept = '*/*' }: IncomingHttpHeaders): boolean {
   if (name.includes('.') && ASSET.test(lookup(name) || '')) return false;
   return accept.includes('text/html') || (mode === undefined && accept === '*/*');

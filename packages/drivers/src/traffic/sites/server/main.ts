@@ -13,7 +13,7 @@ import { SiteListener } from './site.ts';
 /** The descriptor on which the starter waits for one line. */
 const READY_FD = 3;
 const O_PATH = 0o10_000_000;
-/** `nobody`, and its group, on every Linux. */
+/** The id of the user `nobody` and its group, on every Linux. */
 const NOBODY = 65_534;
 const LIMITS = { controlConnections: 16, logLines: 1_000, lookMs: 1_000, quietLooks: 8 } as const;
 
@@ -87,7 +87,10 @@ function converse(socket: Socket): void {
   });
 }
 
-/** Without its socket no daemon finds this server again. It ends once the routes have gone to its successor. */
+/**
+ * Once its socket is deleted, no daemon can find this server again. It exits when the routes have moved to its
+ * successor.
+ */
 function endWhenReplaced(socketFile: number, quiet: number): void {
   const isUsed = [...sites.values()].map((site) => site.takeUse()).includes(true);
   const isLeft = !isUsed && daemons.size === 0 && fstatSync(socketFile).nlink === 0;
@@ -102,7 +105,8 @@ const server = createServer(converse).listen(control);
 server.maxConnections = LIMITS.controlConnections;
 await once(server, 'listening');
 const socketFile = openSync(control, O_PATH);
-// Root only loads the code and makes the socket, both of which may lie where nobody cannot go. No port is open yet.
+// Root is needed only to load the code and create the socket, which the user `nobody` may be unable to reach. No port
+// is open yet.
 if (process.geteuid?.() === 0) {
   process.setgroups?.([]);
   process.setgid?.(NOBODY);
@@ -113,5 +117,5 @@ try {
   writeSync(READY_FD, `${JSON.stringify({ ready: { pid: process.pid } })}\n`);
   closeSync(READY_FD);
 } catch {
-  // The starter has gone; the next daemon finds the socket.
+  // The daemon that started this process has died. The next daemon finds the socket.
 }

@@ -8,7 +8,7 @@ import { FLIP, type Flip, linkedBy, readFlip, readManifest, type SealedFiles, ty
 import { matcherOf } from '../rules.ts';
 
 export interface ServedFile {
-  /** On the disk, through no link. */
+  /** The real path on disk, with symlinks resolved. */
   readonly file: string;
   readonly digest: Digest;
 }
@@ -39,7 +39,7 @@ export class Tree {
   }
 }
 
-/** One release as a flip left it. */
+/** One release, as of its last flip. */
 export class Release {
   readonly id: string;
   readonly fallback: string | null;
@@ -67,7 +67,7 @@ export class Release {
     }));
   }
 
-  /** No deployment can call back what a browser has cached, so any doubt answers `false`. */
+  /** No deployment can recall what a browser has cached, so return `false` if in doubt. */
   isImmutable(path: string): boolean {
     if (this.beside.lists(path) || this.#reused.has(path)) return false;
     return this.#hashed.has(path) || isHashedByName(path);
@@ -84,10 +84,13 @@ export class Release {
   }
 }
 
-/** The release root may lie behind a link. A directory that was deleted has no files to find. */
+/** The release root may be behind a symlink. A deleted directory needs no resolving, because it has no files. */
 const real = (directory: string): string => (existsSync(directory) ? realpathSync.native(directory) : directory);
 
-/** Reads a link at each call, and a release's files once for each flip. Throws where the link names no release. */
+/**
+ * Returns a function that reads the link on each call, and the release's metadata once per flip. That function throws
+ * if the link names no release.
+ */
 export function follow(link: string): () => Release {
   let known: { readonly stamp: string; readonly release: Release } | null = null;
   return () => {

@@ -8,7 +8,7 @@ import { answer, say } from './answer.ts';
 import { choose } from './choose.ts';
 import { follow, type Release } from './release.ts';
 
-/** For each site. Its clients are proxies, whose idle connections end sooner than these. */
+/** Limits per site. Its clients are proxies, whose idle timeouts are shorter than these. */
 const LIMITS = { connections: 8_192, headMs: 10_000, requestMs: 30_000, idleMs: 300_000 } as const;
 
 export interface SiteDeps {
@@ -17,7 +17,7 @@ export interface SiteDeps {
   readonly log: (line: string) => void;
 }
 
-/** One link, served on a port of loopback. */
+/** Serves one link on a loopback port. */
 export class SiteListener {
   readonly port: Promise<number>;
   readonly #deps: SiteDeps;
@@ -53,7 +53,7 @@ export class SiteListener {
     return isUsed;
   }
 
-  /** Open responses are finished. */
+  /** Lets open responses finish. */
   close(): void {
     this.#server.close();
   }
@@ -69,7 +69,7 @@ export class SiteListener {
     if (method !== 'GET' && method !== 'HEAD') return say(response, 405, { Allow: 'GET, HEAD' });
     const isObservation = url === OBSERVATION.path(activation);
     try {
-      // The link is read once, so all of a response is of one release.
+      // Read the link once, so that the whole response comes from one release.
       const release = this.#release();
       if (isObservation) say(response, OBSERVATION.status, {}, release.id);
       else answer(request, response, release, choose(release, this.#prefixes, url, headers, clock.wallMs()));

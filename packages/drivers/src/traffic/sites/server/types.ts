@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import { contentType } from 'mime-types';
 
-/** Files without an ending whose type their specification gives, by their path under `.well-known/`. */
+/** The specified types of files without an extension, by their path under `.well-known/`. */
 const WELL_KNOWN: Readonly<Record<string, readonly string[]>> = {
   'application/json': [
     'apple-app-site-association',
