@@ -60,7 +60,7 @@ test('commands run on an agent’s machine', { skip: !IS_ROOT || !canConfine }, 
   });
 
   for (const flags of [[], ['--with-lease']]) {
-    await t.test(`input, both outputs and the exit code pass unchanged ${flags}`, async () => {
+    await t.test(`input, both outputs and the exit code pass unchanged ${flags.join(' ')}`, async () => {
       const bytes = randomBytes(3_000_000);
       const { child, ended } = shell('cat; pwd >&2; exit 7', ...flags);
       child.stdin.end(bytes);

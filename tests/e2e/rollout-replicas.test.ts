@@ -59,9 +59,9 @@ test('I14: a rollout judges its candidate against all replicas, and then they fo
 
   const answers: string[] = [];
   const failed: string[] = [];
-  let isOn = true;
+  const stop = new AbortController();
   const client = async (): Promise<void> => {
-    while (isOn) {
+    while (!stop.signal.aborted) {
       try {
         const response = await fetch(`http://127.0.0.1:${port}/`);
         (response.ok ? answers : failed).push(await response.text());
@@ -91,7 +91,7 @@ test('I14: a rollout judges its candidate against all replicas, and then they fo
     assert.equal(refusalOf(await up()).code, 'rollout-broken');
     assert.deepEqual([followed.filter(lives), failed.filter((answer) => !answer.startsWith('bad'))], [followed, []]);
   } finally {
-    isOn = false;
+    stop.abort();
     await clients;
   }
 });

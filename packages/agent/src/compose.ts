@@ -57,7 +57,16 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   }
   const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
   const options: HostOptions = {
-    ...{ fleet, machine, directories, environment, key, secrets, log, clock, timers, ids },
+    fleet,
+    machine,
+    directories,
+    environment,
+    key,
+    secrets,
+    log,
+    clock,
+    timers,
+    ids,
     name: nameOf(enrolment),
     uid: ownUser().uid,
     keyring: withRejoinRemedy(keyring, machine),

@@ -26,7 +26,13 @@ export async function openHost<R extends Runtime>(
   const { fleet, machine, name, directories, key, keyring, hidden, log, clock, timers, ids } = options;
   const [digests, lease] = [createDigestMemo(clock), createSqliteLease()];
   const runtime = await openRuntime({
-    ...{ host: options, name, directories, digests, lease, hidden, log },
+    host: options,
+    name,
+    directories,
+    digests,
+    lease,
+    hidden,
+    log,
     stages: stagesDirectory(directories.cache),
     options: { ...workloadOptions(options), compiled: async (request) => tools?.compiled(request) ?? {} },
   });
@@ -44,7 +50,10 @@ export async function openHost<R extends Runtime>(
       logFile: join(directories.logs, 'attendant.log'),
       onSpawn: (pid) => runtime.onHelper?.(pid),
     },
-    ...{ clock, timers, ids, log },
+    clock,
+    timers,
+    ids,
+    log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const drivers = { ...runtime, lease, digests, channel, attendant, mover };
@@ -54,7 +63,7 @@ export async function openHost<R extends Runtime>(
     ...(tools && { contracts: tools.contracts }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: createUpkeep(options, drivers),
-    ...(runtime.linux && { exec: { start: runtime.linux.workload.startExec } }),
+    ...(linux && { exec: { start: (...asked) => linux.workload.startExec(...asked) } }),
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
     facts,
     doctor: createDoctor(attendant, linux),
@@ -64,7 +73,9 @@ export async function openHost<R extends Runtime>(
       clearManagers: async () => (await linux?.workload.clearManagers(null)) ?? ok('removed'),
       removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),
       stopAttendant: () => attendant.stop(),
-      removeControlGroups: () => void (linux && removeFleetGroups(name, linux.delegated)),
+      removeControlGroups() {
+        if (linux) removeFleetGroups(name, linux.delegated);
+      },
     },
     drivers,
     beginAttending: () => attending.begin(),
@@ -81,7 +92,10 @@ function workloadOptions(options: HostOptions): WorkloadDriverOptions {
   const { fleet, machine, directories, key, keyring, secrets, observerEndpoint, clock } = options;
   return {
     ...secrets,
-    ...{ fleet, machine, observerEndpoint, clock },
+    fleet,
+    machine,
+    observerEndpoint,
+    clock,
     roots: { runtime: directories.runtime, logs: directories.logs },
     authorityKey: key.signingKey,
     async signerKeyFor(target, keyId) {

@@ -33,7 +33,7 @@ async function threeReplicas(scenario: Partial<Scenario> = {}, rollout = BRIEF) 
     view: async () => (await simulation.ask((engine) => engine.rollouts.view(target))) ?? assert.fail('no rollout'),
     shares: () => [...new Set(world.traffic.changes.flatMap(({ order }) => order?.percent ?? []))],
     /** Deploys the new build, checks every invariant of replicas and stages, and returns how it ended. */
-    async up(): Promise<string> {
+    up: async (): Promise<string> => {
       const { outcome, refusal } = await fleet.run({ kind: 'up', ref: NEW }, 3, all(NEW));
       const unearned = stages({ world, shapes, scenario: { ...CALM, seed: 1, deploys: [], shapes, ...scenario } });
       assert.deepEqual([...fleet.violations, ...unearned], [], JSON.stringify(scenario));

@@ -17,7 +17,13 @@ export function createReleases(host: HostOptions, { runner, machineFacts, linux 
   const { machine, directories, key, keyring, uid, clock, ids } = host;
   const options = {
     ...host.release,
-    ...{ machine, directories, runner, uid, digests, clock, ids },
+    machine,
+    directories,
+    runner,
+    uid,
+    digests,
+    clock,
+    ids,
     key: key.signingKey,
     signer: (target) => publicSigner(keyring, target),
     machineFacts: { ...machineFacts, ...host.release.machineFacts },

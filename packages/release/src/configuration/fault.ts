@@ -89,6 +89,7 @@ function excerpt({ line, column, text }: ConfigLocation): string[] {
 const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '·');
 
 /** Plain JSON: an absent `related` is left out. */
-function faultJson({ related, remedy: _, ...fault }: ConfigFault) {
+function faultJson(given: ConfigFault) {
+  const { related, remedy: _, ...fault } = given;
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };
 }

@@ -107,14 +107,16 @@ test('I10: an agent that refuses the repeat of a restore has not said that the o
     const ports = (given: object): FleetPorts => {
       const fleet = given as FleetPorts;
       const raven = fleet.on(RAVEN);
-      const { verify, replace } = raven.restore ?? assert.fail();
+      const restore = raven.restore ?? assert.fail();
       let calls = 0;
       const refusing: MachinePorts = {
         ...raven,
         restore: {
-          verify,
+          verify: (...asked) => restore.verify(...asked),
           replace: async (...asked) =>
-            (calls += 1) === 1 ? refused(refusal('agent-not-granted', 'The grant was withdrawn.')) : replace(...asked),
+            (calls += 1) === 1
+              ? refused(refusal('agent-not-granted', 'The grant was withdrawn.'))
+              : restore.replace(...asked),
         },
       };
       return { ...fleet, on: (machine) => (machine === RAVEN ? refusing : fleet.on(machine)) };
