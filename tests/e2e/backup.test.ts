@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { realpathSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, realpathSync } from 'node:fs';
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
@@ -122,7 +122,11 @@ test('backups and restores of real services', async (t) => {
       assert.equal((await fleet.idunn('down', 'ghostlight')).code, 0);
       const root = join(fleet.work, 'world');
       const database = join(root, stores[0]?.path ?? '');
-      await rm(`${database}-wal`, { force: true });
+      // SQLite removes the WAL when the last connection closes, and `down` leaves none open.
+      await until(
+        () => existsSync(`${database}-wal`),
+        (isOpen) => !isOpen,
+      );
       await writeFile(database, 'ruined');
       const asked = await fleet.client.command({ kind: 'restore', operationId: 'ruined', target: 'ghostlight', file });
       assert.ok(asked.ok);
