@@ -42,7 +42,9 @@ export function closingLines(jobs, results, errors) {
   const tests = declaredTests(files);
   const [proofs = 0, programs = 0] = ['proof', 'program'].map((kind) => left.filter((job) => job.kind === kind).length);
   const allProofs = jobs.filter(({ kind }) => kind === 'proof').length;
-  const failed = [...results].filter(([, result]) => result.failed > 0).map(([name]) => `failed: ${name}`);
+  const failed = [...results].flatMap(([name, { failed: count, failures = [] }]) =>
+    count > 0 ? [`failed: ${name}`, ...failures.slice(0, 3).map((text) => `  ${text}`)] : [],
+  );
   const leftWords =
     left.length === 0
       ? 'nothing'

@@ -18,6 +18,8 @@ import { declaredTests, filesOf } from './test-files.mjs';
 const REPORTER = join(ROOT, 'scripts/lib/counting-reporter.mjs');
 /** A test that waits for what never comes fails with its name, before its job is taken for stuck. */
 const TEST_TIMEOUT_MS = 540_000;
+/** The closing lines repeat this much of each failure, because a CI log is often cut to its end. */
+const FAILURE_SUMMARY_LENGTH = 400;
 const PROCESS_FOR_EACH = [
   '--test',
   '--test-concurrency=1',
@@ -104,7 +106,7 @@ async function runCheck(name, argv) {
     return { ...NOTHING, skipped: 1 };
   }
   printFailure(name, result);
-  return { ...NOTHING, failed: 1 };
+  return { ...NOTHING, failed: 1, failures: [result.output.replace(/\s+/g, ' ').slice(-FAILURE_SUMMARY_LENGTH)] };
 }
 
 /** @type {(suite: Suite, tests: Tests, files: readonly string[], missing: Missing) => Promise<Tally>} */
@@ -125,7 +127,10 @@ async function runTests(suite, { job, built }, allFiles, missing) {
   const { passed, failed, skipped } = tallyOf(result);
   for (const line of new Set(result.stdout.match(/(?<=^#)skipped .*$/gm))) console.log(line);
   if (failed > 0) printFailure(`${suite.name}: ${nameOf(files)}`, result);
-  return { passed, failed, skipped: skipped + notRun };
+  const failures = (result.stdout.match(/^✖ .*(?:\n.*){0,3}/gm) ?? []).map((text) =>
+    text.replace(/\s+/g, ' ').slice(0, FAILURE_SUMMARY_LENGTH),
+  );
+  return { passed, failed, skipped: skipped + notRun, ...(failed > 0 && { failures }) };
 }
 
 /** @type {(suite: Suite) => { argv: string[] } | { why: string }} What runs a program as the suite's user. */

@@ -98,9 +98,10 @@ test('the closing lines count what was skipped and what was left, and name what 
   const some = ['lint: biome check .', 'proofs: page', 'proofs: wire', 'end-to-end: tests/e2e/tenants.test.ts'];
   const four = jobs.filter(({ name }) => some.includes(name));
   const tests = declaredTests(['tests/e2e/tenants.test.ts']);
-  const results = new Map([['proofs: page', { passed: 5, failed: 1, skipped: 2 }]]);
+  const results = new Map([['proofs: page', { passed: 5, failed: 1, skipped: 2, failures: ['✖ why'] }]]);
   assert.deepEqual(closingLines(four, results, 0), [
     'failed: proofs: page',
+    '  ✖ why',
     'skipped on this machine: 2 tests and proofs',
     `left to npm run verify -- --all: at least ${tests} tests in 1 files, 1 of 2 proofs, other checks: 1`,
     `5 passed, 1 failed, ${tests + 4} skipped`,
