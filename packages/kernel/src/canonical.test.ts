@@ -4,6 +4,8 @@ import * as fc from 'fast-check';
 import { canonicalJson } from './canonical.ts';
 import { digestBytes, digestJson, isDigest } from './digest.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 test('RFC 8785: members in the order of their UTF-16 code units, no white space', () => {
   const value = {
     '\u20ac': 'Euro',

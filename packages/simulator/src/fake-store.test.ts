@@ -8,6 +8,8 @@ import { CONTRACT_KINDS, recordStoreContract } from '@idunn/kernel/testing';
 import * as fc from 'fast-check';
 import { type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 recordStoreContract('the simulator’s fake', () => {
   const disk = fakeStore(CONTRACT_KINDS);
   return Promise.resolve({

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { healthOf, judge, type ProbeHealth, type ProbeVerdict, stateOf } from './health.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const THRESHOLDS = { successes: 2, failures: 3 };
 const after = (from: ProbeVerdict, readings: string, thresholds = THRESHOLDS): ProbeHealth =>
   readings

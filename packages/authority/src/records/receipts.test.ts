@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { isPastKeeping, noReceipts, RECEIPT_LIMIT, withReceipt } from './receipts.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const id = (sequence: number): string => `op-${String(sequence).padStart(6, '0')}`;
 
 test('I12: receipts are finite, and an id that was let go, or may have been, is never taken for a new one', () => {

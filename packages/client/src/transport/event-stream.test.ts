@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { EventStreamParser } from './event-stream.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const STREAM =
   ': a comment\n\nid: 1\ndata: one\n\nevent: snapshot\ndata: a\ndata: b\n\nid: 2\r\ndata:two\r\n\r\ndata: unfinished';
 

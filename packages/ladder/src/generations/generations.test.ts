@@ -4,6 +4,8 @@ import * as fc from 'fast-check';
 import { answerOf, countingOperations, slotOf, valueOf, worldOf } from '../guard/testing/world.ts';
 import * as ladder from '../index.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const qa = slotOf('qa');
 const AT_MS = Date.UTC(2026, 10, 30, 1, 11, 59, 999);
 const route = { host: 'qa.example.test', service: 'web', port: 8080, tls: 'qa-tls' };

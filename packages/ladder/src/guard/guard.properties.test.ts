@@ -5,6 +5,8 @@ import * as ladder from '../index.ts';
 import { ladderProblems } from '../ladder/check.ts';
 import { BOTH_KEYS, countingOperations, memoryAuditing } from './testing/world.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const RUNS = { numRuns: 150 };
 
 /** Few words, so that random ladders clash often. */

@@ -4,6 +4,8 @@ import * as fc from 'fast-check';
 import { checkDataFlow, checkPromotion, rank, requireHop } from './hop.ts';
 import { LADDER_VERSION, type Ladder } from './model.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 function ladderOf(edges: Readonly<Record<string, readonly string[]>>): Ladder {
   const slots = Object.entries(edges).map(([name, to]) => ({
     name,

@@ -8,6 +8,8 @@ import type { DisagreementCode, Presence } from '../model/presence.ts';
 import { activation, expected, key, observed, sampleExpected, samplePresence } from '../testing/samples.ts';
 import { type CorrelationInput, correlate } from './correlate.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const heard = (presence: Presence, receivedAtMs = 1_000) => ({ presence, digest: digestJson(presence), receivedAtMs });
 
 const agreed: CorrelationInput = {

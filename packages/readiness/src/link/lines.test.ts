@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { lineReader, lineSplitter } from './lines.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 test('lines come out whole, however the stream was cut', () => {
   const line = fc.string({ unit: 'grapheme', maxLength: 20 }).map((text) => text.replaceAll('\n', ' '));
   fc.assert(

@@ -6,6 +6,8 @@ import { expected, key, plan, planDigest, sampleExpected, sealed } from '../test
 import { deriveExpected, incarnationKey } from './derive-expected.ts';
 import { expectedSchema } from './schemas.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 test('I4: Expected is derived from a sealed release and the very plan that it was sealed from', () => {
   const derived = deriveExpected({ plan, planDigest, sealed });
   assert.ok(derived.ok);

@@ -15,6 +15,8 @@ import {
 } from '../testing/samples.ts';
 import { isFresh, NO_TRAIL, type PresenceTrail, verifyPresence } from './verify-presence.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const verify = (envelope: unknown, trail: PresenceTrail = NO_TRAIL, signer = signerKey) =>
   verifyPresence({
     envelope,

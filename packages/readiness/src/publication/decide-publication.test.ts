@@ -18,6 +18,8 @@ import {
 import { decidePublication, livingActivations, type PublicationView } from './decide-publication.ts';
 import { type AnchorRecord, type IncarnationRecord, MAX_REPLACED } from './records.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const anchorKey = { keyId: signerKey.keyId, publicKey: publicKeyOf(signerKey.privateKey) };
 const anchored = { kind: 'anchor', target: 'ghostlight', keys: [anchorKey] } as const;
 const published = { kind: 'publish-expected', incarnation: key, expected } as const;

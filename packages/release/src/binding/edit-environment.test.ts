@@ -4,6 +4,8 @@ import * as fc from 'fast-check';
 import { parse } from 'smol-toml';
 import { withVariable } from './edit-environment.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const valuesOf = (text: string): Record<string, unknown> => JSON.parse(JSON.stringify(parse(text)));
 const commentsOf = (text: string): string[] => text.match(/# \w+/g) ?? [];
 

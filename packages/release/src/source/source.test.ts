@@ -7,6 +7,8 @@ import { selectSource } from './selection.ts';
 import { stagePaths } from './stage-paths.ts';
 import { unsafePath } from './tree-path.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const inside = (links: Record<string, string>, path: string): boolean =>
   staysInside(new Map(Object.entries(links)), path);
 

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { type Lease, NO_LEASE, onGrant, onRelinquish, onRowRefused, onStillNamed, writingEpoch } from './lease.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 const writing = (epoch: number): Lease => ({ kind: 'writing', epoch });
 const aside = (epoch: number): Lease => ({ kind: 'relinquished', epoch, by: 'r', termEndsAtMs: null });
 

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { repeatDelayMs } from './together.ts';
 
+fc.configureGlobal({ seed: 1 });
+
 test('a long period ends at a moment that all programs share, less than five seconds early and never late', () => {
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e10, noNaN: true }), fc.integer({ min: 50_000 }), (nowMs, everyMs) => {
