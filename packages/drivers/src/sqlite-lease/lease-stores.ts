@@ -105,19 +105,15 @@ export class LeaseStores implements LeasePort {
   }
 
   async read(state: StateContract): Promise<Evidence<LeaseRows>> {
-    let keepsOpen = this.#warm.hasIn(state.root);
     try {
       const there = inspectState(state);
       if (!there.ok) return unknown(there.refusal.reason);
       if (there.value.size === 0 && leaseCarriers(state).length > 0) return absent;
-      const rows = await this.#rows(state);
-      keepsOpen ||= rows.kind === 'seen' && Object.values(rows.value).some((row) => row.activation !== null);
-      return rows;
+      return await this.#rows(state);
     } catch (error) {
       return unknown(String(error));
     } finally {
-      // Reading the state of a stopped service must not leave its database open; see `swap`.
-      if (!keepsOpen || this.#released.has(state.root)) this.#warm.closeIn(state.root);
+      if (this.#released.has(state.root)) this.#warm.closeIn(state.root);
     }
   }
 
@@ -141,9 +137,6 @@ export class LeaseStores implements LeasePort {
         stores.length <= 1
           ? await this.#move(stores, state, request, deadlineMs, { start: 'from', pass: ['to'], next: request.to })
           : await this.#moveSeveral(stores, state, request, deadlineMs);
-      // An operator may copy or replace the database of a stopped service. An open connection would keep commits in
-      // the WAL, and later checkpoint them into the new file.
-      if (moved && request.to.activation === null) this.#warm.closeIn(state.root);
       if (moved) return { kind: 'swapped' };
       const rows = await this.#rows(state);
       return rows.kind === 'seen' ? { kind: 'differs', rows: rows.value } : { kind: 'unknown', because: whyNot(rows) };

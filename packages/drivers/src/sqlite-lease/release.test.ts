@@ -21,16 +21,3 @@ test('a released state stays closed when it is read, until it is prepared again'
   await yard.lease.read(state);
   assert.equal(await isOpen(yard.root), true);
 });
-
-test('the database of a stopped service stays closed when it is read', async (t) => {
-  const yard = new Yard(t);
-  const state = yard.state();
-  await yard.lease.prepare(state);
-  await yard.lease.read(state);
-  assert.equal(await isOpen(yard.root), true);
-  const to = { epoch: 1, activation: null, release: null, stateSchema: 'v1' };
-  await yard.lease.swap(state, { from: { epoch: 0, activation: null }, to, deadlineMs: 5_000 });
-  assert.equal((await yard.lease.read(state)).kind, 'seen');
-  assert.equal(await isOpen(yard.root), false);
-  assert.ok(!(await readdir(yard.root)).includes('app.db-wal'));
-});

@@ -22,11 +22,6 @@ export class WarmConnections {
     return connection;
   }
 
-  hasIn(root: string): boolean {
-    const prefix = join(root, '/');
-    return [...this.#open.keys()].some((path) => path.startsWith(prefix));
-  }
-
   /** Closes the connections to the stores of one state. */
   closeIn(root: string): void {
     for (const [path, connection] of this.#open) {
