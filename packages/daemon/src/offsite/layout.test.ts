@@ -3,7 +3,16 @@ import { test } from 'node:test';
 import type { StoredBackup } from '@idunn/client';
 import { fileNameOf } from '@idunn/drivers';
 import * as fc from 'fast-check';
-import { backupsFor, chooseSource, KEEP_LAST, objectOf, storedAs, toDelete, toUpload } from './layout.ts';
+import {
+  backupsFor,
+  chooseSource,
+  KEEP_LAST,
+  objectOf,
+  secondMachine,
+  storedAs,
+  toDelete,
+  toUpload,
+} from './layout.ts';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -54,9 +63,10 @@ test('a machine deletes only its own, never the newest of a subject, and uploads
           const newer = after.filter((one) => one.source === NEW && one.subject === subject && one.takenAt > takenAt);
           assert.ok(newer.length >= KEEP_LAST);
         }
-        // The next round may upload more: the first upload can show that the two machines ran at the same time.
-        const twice = toUpload(local, after, NEW, days, NOW_MS).filter((one) => stored.includes(one));
-        assert.deepEqual([twice, toDelete(after, NEW, days, NOW_MS)], [[], []]);
+        // The next round uploads more only if the first has shown that the two machines ran at the same time.
+        const overlap = secondMachine(stored, NEW) !== undefined;
+        const needless = toUpload(local, after, NEW, days, NOW_MS).filter((one) => !overlap || stored.includes(one));
+        assert.deepEqual([needless, toDelete(after, NEW, days, NOW_MS)], [[], []]);
       },
     ),
   );
