@@ -1,10 +1,9 @@
-import { entries } from './entry.ts';
+import { entries, USER_FINAL } from './entry.ts';
 
 export const compiledErrors = entries({
   'compile-failed': {
     reason: 'The interpreter did not compile a file that the recipe names in [[compiled]].',
     remedy: 'Read its last lines and mend the file or the words, or take compile = true out of the binding.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

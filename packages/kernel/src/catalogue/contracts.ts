@@ -1,16 +1,14 @@
-import { entries } from './entry.ts';
+import { entries, USER_FINAL } from './entry.ts';
 
 export const contractsErrors = entries({
   'contract-breaking': {
     reason: 'A checker found that the candidate breaks a contract of the build that served last.',
     remedy: 'Keep what clients rely on, or repeat the command with --allow-breaking and the pair that it names.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'contract-uncomparable': {
     reason: 'A contract document is missing or unreadable, has no checker, or its checker gave no verdict.',
     remedy: 'Mend the checker or the document, or repeat the command with --allow-breaking and the pair that it names.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

@@ -12,3 +12,9 @@ export interface CatalogueEntry {
 
 /** Keeps the literal codes of a room's part of the catalogue. */
 export const entries = <const T extends Readonly<Record<string, CatalogueEntry>>>(part: T): T => part;
+
+// The four pairs of `blame` and `retry`. An entry spreads one of them.
+export const USER_FINAL = { blame: 'user', retry: 'final' } as const;
+export const USER_RETRYABLE = { blame: 'user', retry: 'retryable' } as const;
+export const SYSTEM_FINAL = { blame: 'system', retry: 'final' } as const;
+export const SYSTEM_RETRYABLE = { blame: 'system', retry: 'retryable' } as const;

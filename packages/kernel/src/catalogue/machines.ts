@@ -1,73 +1,62 @@
-import { entries } from './entry.ts';
+import { entries, SYSTEM_RETRYABLE, USER_FINAL } from './entry.ts';
 
 export const machinesErrors = entries({
   'machines-not-configured': {
     reason: 'The fleet does not say where the daemon listens for agents.',
     remedy:
       'Add the two lines [machines] and listen = "10.8.0.1:7443", with a private address of this machine that the other one can reach. Then run the command again; the daemon needs no restart.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-name-invalid': {
     reason: 'This cannot be the name of another machine.',
     remedy: 'Choose a name of lower-case letters, digits and inner dashes, other than local.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-name-unknown': {
     reason: 'No machine with an agent has this name.',
     remedy: 'Run idunn machine list for the names.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-exists': {
     reason: 'An agent has already joined under this name.',
     remedy: 'Choose another name, or run idunn machine remove NAME first.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-attached': {
     reason: 'The machine’s agent answers, so the machine is not destroyed.',
     remedy: 'Take its targets down with idunn down, then remove the machine without --destroyed.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'route-on-machine': {
     reason: 'A target on another machine has a route, and routes stay with the daemon.',
     remedy:
       'Take [route] out of the binding and routed out of the recipe. Name where the program listens in [endpoint].',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'not-on-machine': {
     reason: 'The command works only for targets on the daemon’s own machine.',
     remedy:
       'See in docs/machines.md what works through an agent. For a backup, run idunn down and copy the state on that machine.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'agent-silent': {
     reason: 'The agent of the target’s machine does not answer.',
     remedy: 'Look at that machine’s network and its agent.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'machine-not-joined': {
     reason: 'The target’s machine was invited, and no agent has joined.',
     remedy: 'Join and start the agent there, and run the command again. idunn machine add NAME gives a new code.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-changed': {
     reason: 'The binding names another machine than the one that the target is on.',
     remedy: 'Run idunn down first, and copy the target’s state to the new machine.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'machine-removed': {
     reason: 'The target’s machine was removed, so Idunn cannot see or stop what runs there.',
     remedy: 'Add the machine again. If nothing runs there, run idunn machine remove with --destroyed.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

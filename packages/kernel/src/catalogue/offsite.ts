@@ -1,55 +1,47 @@
-import { entries } from './entry.ts';
+import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
 
 export const offsiteErrors = entries({
   'offsite-not-configured': {
     reason: 'The fleet has no bucket for its backups.',
     remedy: 'Run idunn offsite init URL.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'offsite-key-needed': {
     reason: 'The bucket works, and no key for the backups was named.',
     remedy: 'Name a public age key; idunn offsite init makes one.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'offsite-key-unusable': {
     reason: 'The age key cannot be used, or does not open the backup.',
     remedy: 'Use the key file that idunn offsite init or age-keygen wrote. A public key begins with age1.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'offsite-backup-missing': {
     reason: 'The bucket holds no such backup.',
     remedy:
       'Give the URL as idunn offsite init had it, with its prefix. On a machine with the fleet, idunn offsite list shows the backups.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'offsite-ambiguous': {
     reason: 'The bucket holds backups of several fleets, or of machines that ran at the same time.',
     remedy: 'Choose one with --source.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'offsite-failed': {
     reason: 'Backups could not be brought to the bucket or from it.',
     remedy:
       'Remove the cause. Backups wait on this machine, and Idunn tries again within five minutes; idunn offsite backup tries at once.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'offsite-second-machine': {
     reason: 'Another machine also backs up this fleet, so both may serve, each with its own data.',
     remedy:
       'Run idunn fleet down on the one that should not serve, and keep its daemon from starting. The incident closes once that machine has missed a scheduled backup.',
-    blame: 'user',
-    retry: 'retryable',
+    ...USER_RETRYABLE,
   },
   'offsite-overdue': {
     reason: 'Backups have waited more than six hours for their upload.',
     remedy: 'Check the network and the store; idunn offsite list shows what waits.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
 });

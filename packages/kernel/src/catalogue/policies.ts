@@ -1,4 +1,4 @@
-import { entries } from './entry.ts';
+import { entries, USER_FINAL } from './entry.ts';
 
 export const policiesErrors = entries({
   'rollout-one-writer': {
@@ -6,31 +6,26 @@ export const policiesErrors = entries({
     remedy:
       'Name a policy without [rollout]. If the program embeds Idunn and reads nothing stale from memory, ' +
       'reads_before_grant = true in its recipe allows a share of reads.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'rollout-cannot-overlap': {
     reason: 'Stages need two builds that run side by side, and the target stops one before it starts the other.',
     remedy: 'Name a policy without [rollout], or use the strategy candidate-then-promote.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'rollout-needs-route': {
     reason: 'Stages share the traffic of a route, and the target has none.',
     remedy: 'Name a policy without [rollout], or give the binding a [route].',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'route-cannot-share': {
     reason: 'Only the built-in router can send a share of the traffic to a candidate and count the answers.',
     remedy: 'Name a policy without [rollout], or let the built-in router carry the route.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'rollout-unsupported': {
     reason: 'Stages are not supported for this kind of target.',
     remedy: 'Name a policy without [rollout], or change what the message names.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

@@ -1,22 +1,19 @@
-import { entries } from './entry.ts';
+import { entries, USER_FINAL } from './entry.ts';
 
 export const preconditionsErrors = entries({
   'state-changed': {
     reason: 'The generation or the state version is no longer the one that the command names. Nothing was done.',
     remedy: 'Look again with idunn status --json, or release show for a build, and decide anew.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'tenant-differs': {
     reason: 'The target, or the package, belongs to another tenant.',
     remedy: 'Use a target and a package of the same tenant, or have the operator correct tenant in the binding.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'operator-only': {
     reason: 'A tenant’s socket does not allow the request.',
     remedy: 'Ask the operator of the fleet to run it.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

@@ -1,23 +1,20 @@
-import { entries } from './entry.ts';
+import { entries, USER_FINAL } from './entry.ts';
 
 export const sitePlansErrors = entries({
   'not-a-service': {
     reason: 'The command needs a process or its state, and the target is a static release.',
     remedy: 'Use idunn up, rollback, down or remove for a static release.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'site-places-overlap': {
     reason: 'The release root or the link of a static release overlaps a place that has another use.',
     remedy: 'Give workload.release_root and workload.current_link paths of their own, or leave them out.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'site-incomplete': {
     reason: 'The directory of a static release is empty, or lacks its fallback page.',
     remedy:
       'Set the path of the [[artifact]] to the directory that the build writes, and check static_release.fallback.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

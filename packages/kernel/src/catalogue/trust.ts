@@ -1,76 +1,64 @@
-import { entries } from './entry.ts';
+import { entries, SYSTEM_FINAL, USER_FINAL } from './entry.ts';
 
 export const trustErrors = entries({
   'trust-missing': {
     reason: 'A package is deployed only under a policy that names its publisher or its builder.',
     remedy: 'Name a policy in the binding, and give its [trust] publishers or builders.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'publisher-untrusted': {
     reason: 'No publisher that the policy trusts signed the package.',
     remedy: 'Sign the package with a trusted key, or add its signer to trust.publishers.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'builder-untrusted': {
     reason: 'The builder that the provenance names is not trusted, or its key did not sign it.',
     remedy: 'Add the entry that idunn key show authority prints on that machine to trust.builders.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'provenance-invalid': {
     reason: 'The provenance cannot be read, or does not belong to the package.',
     remedy: 'Push the package again from the fleet that built it.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'source-untrusted': {
     reason: 'The build does not come from a source and a ref that the policy lists.',
     remedy: 'Deploy another build, or add the entry to trust.sources or trust.refs.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'sbom-missing': {
     reason: 'The policy asks for an SBOM, and no trusted signer gave one.',
     remedy: 'Push the package with --sbom FILE, or attach one with cosign attest --type cyclonedx.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'sbom-unreadable': {
     reason: 'The SBOM is no CycloneDX document in JSON, or is over a limit.',
     remedy: 'Write it as CycloneDX JSON, for example with npm sbom --sbom-format cyclonedx.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'sbom-forbidden': {
     reason: 'The SBOM lists a component that the policy forbids.',
     remedy: 'Build without that component, or take it out of trust.sbom.forbidden.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'trusted-root-unreadable': {
     reason: 'The trusted root that the policy names cannot be used.',
     remedy: 'Put Sigstore’s trusted_root.json at the path in trust.trusted_root.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'policy-unreadable': {
     reason: 'The target’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
     remedy: 'Mend the file; idunn plan TARGET shows its faults.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'trust-lapsed': {
     reason: 'The build that a target serves no longer passes its policy.',
     remedy: 'Deploy a build that passes, or mend the policy.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'trust-unjudged': {
     reason: 'The trusted root or the documents of a package cannot be read, so Idunn cannot judge the build.',
     remedy: 'Put back what the message names.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
 });

@@ -1,11 +1,10 @@
-import { entries } from '../entry.ts';
+import { entries, SYSTEM_RETRYABLE } from '../entry.ts';
 
 export const firewallErrors = entries({
   'firewall-not-applied': {
     reason: 'Idunn cannot bring its table of the firewall into line with the routes.',
     remedy:
       'Install nftables and run the daemon as root; Idunn keeps trying. If no allow is recorded, run idunn restart.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
 });

@@ -1,22 +1,19 @@
-import { entries } from '../entry.ts';
+import { entries, SYSTEM_FINAL, USER_FINAL } from '../entry.ts';
 
 export const managersErrors = entries({
   'manager-unreachable': {
     reason: 'The process manager that the binding names in workload.driver does not answer.',
     remedy: 'Start it, or correct its address in fleet.toml. idunn doctor tries it.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
   'manager-name-taken': {
     reason: 'The process manager already holds something under the name of a new activation.',
     remedy: 'Deploy again: each activation has a new name. Leave the names of this fleet to Idunn.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
   'manager-shares-group': {
     reason: 'The process manager gave the program no control group of its own, so its end could not be proven.',
     remedy: 'Let the manager use control groups of version 2, or choose another workload.driver.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

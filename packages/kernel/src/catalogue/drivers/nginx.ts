@@ -1,16 +1,14 @@
-import { entries } from '../entry.ts';
+import { entries, SYSTEM_RETRYABLE, USER_FINAL } from '../entry.ts';
 
 export const nginxErrors = entries({
   'nginx-configuration-refused': {
     reason: 'With this route, nginx refuses its configuration; what it serves is unchanged.',
     remedy: 'Mend what the message names, in the binding or in nginx’s own files, and run the command again.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'nginx-files-unusable': {
     reason: 'Idunn cannot read or write one of its files for nginx.',
     remedy: 'Check the space and the owner of the directory in the message, and [nginx] in fleet.toml.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
 });

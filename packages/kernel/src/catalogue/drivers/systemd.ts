@@ -1,16 +1,14 @@
-import { entries } from '../entry.ts';
+import { entries, USER_FINAL } from '../entry.ts';
 
 export const systemdErrors = entries({
   'systemd-cannot': {
     reason: 'The binding asks the systemd driver for something that a unit cannot have here.',
     remedy: 'Change the field that is named: docs/systemd.md lists what the driver takes.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'unit-not-started': {
     reason: 'The unit was refused by systemd, or its process could not be set up.',
     remedy: 'Read journalctl -u UNIT, and check the mounts, devices and user in the binding: docs/systemd.md.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

@@ -1,47 +1,40 @@
-import { entries } from '../entry.ts';
+import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_RETRYABLE } from '../entry.ts';
 
 export const claimsErrors = entries({
   'arrival-failed': {
     reason: 'A service of the region does not start on the machine that took it.',
     remedy: 'Read idunn logs SERVICE on that machine. Correct the cause, or deploy another build there.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'claim-not-held': {
     reason: "The service's claim does not name this machine, or the service is moving.",
     remedy: 'Give the command on the home that idunn status names, once the move is over.',
-    blame: 'user',
-    retry: 'retryable',
+    ...USER_RETRYABLE,
   },
   'copy-missing': {
     reason: 'The home of a service ended before the bucket held a whole copy of its data.',
     remedy: 'Start that machine again: it takes the service back with the data on its disk.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
   'copy-stalled': {
     reason: "A service's writes do not reach the bucket, so a failover would lose them.",
     remedy: 'Run idunn doctor on its home: it tries the bucket. Check the free disk space there.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'data-kept': {
     reason: 'A former home has data of a service with writes that may be in no copy.',
     remedy: 'Take what you need from the path in the message, then run idunn region dismiss SERVICE on that machine.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
   'home-fenced': {
     reason: 'This machine stopped a service because its boot was declared ended, or because it is a copy of another.',
     remedy: 'Find out why, then reboot this machine: it takes part again as a new run.',
-    blame: 'system',
-    retry: 'final',
+    ...SYSTEM_FINAL,
   },
   'service-unplaced': {
     reason: 'A service has no home, and no machine of the region can take it.',
     remedy:
       'Add a machine, end a drain, or install what idunn status says is missing. The service then starts by itself.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
 });

@@ -1,23 +1,20 @@
-import { entries } from '../entry.ts';
+import { entries, USER_FINAL } from '../entry.ts';
 
 export const commandsErrors = entries({
   'region-code-invalid': {
     reason: 'The text is not the whole code of a region.',
     remedy: 'Run idunn region code on a member, and paste all that it prints.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'region-address-unusable': {
     reason: 'The other machines could not reach this one at that address.',
     remedy:
       'Give --address a private address of this machine, as ip address lists them, with a free :PORT if 7447 is taken.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'region-joined-already': {
     reason: 'The machine is a member of a region, and the command needs one that is not.',
     remedy: 'Run idunn drain MACHINE and idunn region leave first.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
 });

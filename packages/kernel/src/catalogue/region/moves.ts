@@ -1,46 +1,39 @@
-import { entries } from '../entry.ts';
+import { entries, SYSTEM_RETRYABLE, USER_FINAL } from '../entry.ts';
 
 export const movesErrors = entries({
   'service-elsewhere': {
     reason: 'The service has its home on another machine of the region.',
     remedy: 'Run the command on that machine, or bring the service here with idunn move.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'service-moving': {
     reason: 'The service is arriving on this machine or leaving it.',
     remedy: 'Wait until idunn status shows its home, and run the command there.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'home-unknown': {
     reason: 'This boot of the machine has not read a claim that lets it run the service.',
     remedy: 'Run idunn doctor, which tries the bucket. The service starts once its claim names this machine.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'region-missing': {
     reason: 'The service belongs to a region, and this machine is a member of none.',
     remedy: 'Run idunn region init or idunn region join, or take [region] out of the binding and run idunn up.',
-    blame: 'user',
-    retry: 'final',
+    ...USER_FINAL,
   },
   'arrival-overdue': {
     reason: 'The service did not get ready on its new machine in time.',
     remedy: 'Read idunn history and idunn logs. The region tries again, here or on another machine.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'move-interrupted': {
     reason: 'A later move, a reboot or the end of the daemon interrupted the move on this machine.',
     remedy: 'Nothing: the region reads the claim again and goes on. idunn status shows where the service is.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
   'region-trouble': {
     reason: 'Something is amiss with a service or a machine of the region.',
     remedy: 'The detail says what to do; idunn status shows the region.',
-    blame: 'system',
-    retry: 'retryable',
+    ...SYSTEM_RETRYABLE,
   },
 });
