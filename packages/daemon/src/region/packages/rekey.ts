@@ -1,3 +1,4 @@
+import { openBox, sealBox } from '@idunn/drivers';
 import {
   canonicalJson,
   type Outcome,
@@ -12,7 +13,6 @@ import { z } from 'zod';
 import { createRegionKey, type RegionKey, readRegionKeys, writeRegionKey } from '../key.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { type PackagesOptions, required, unreachable } from './context.ts';
-import { openBox, sealBox } from './sealed-box.ts';
 
 /**
  * The object key of a key change. It cannot collide with a service name. It is under the secrets prefix, so that one

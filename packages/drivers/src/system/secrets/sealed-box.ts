@@ -7,7 +7,7 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
-import { decryptFor, encryptFor } from '@idunn/drivers';
+import { decryptFor, encryptFor } from './cipher.ts';
 
 /** A text that only the holder of one Ed25519 key can read. */
 export interface SealedBox {
