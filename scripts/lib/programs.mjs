@@ -31,6 +31,7 @@ export const AGENT_PROGRAMS = [
   'attendant/main',
   'attendant/rehearser',
   'drivers/build/bubblewrap/egress/forwarder',
+  'drivers/state/backup/archiver',
   'drivers/state/copy/copier',
   'drivers/runtime/process/exec/keeper',
   'drivers/runtime/process/gate/launcher',

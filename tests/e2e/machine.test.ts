@@ -114,7 +114,7 @@ test('a target on another machine is deployed, upgraded, rolled back, read, veri
   assert.equal(verified.verdict, 'ok');
   assert.match(logs.out, /the word is (?!open)\S/);
   assert.equal(must(status).targets[0]?.attended[0]?.reading?.good, true);
-  assert.match(backup, /not-on-machine/);
+  assert.match(backup, /agent-not-granted[^]*powers = \["backups"\]/);
   assert.equal(existsSync(join(fleet.work, 'logs/echo')), false);
 
   await ask('down', 'ghostlight');

@@ -10,6 +10,7 @@ import { Grants, holds } from './grants.ts';
 import { createGuard, guardedHost } from './guard.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
+import { receiveSecrets } from './secrets.ts';
 import { deployKeysIn, frozenSource } from './source.ts';
 
 interface Standing {
@@ -26,6 +27,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'workload.stop',
   'upkeep.removeState',
   'exec.start',
+  'restore.replace',
+  'migration.run',
 ]);
 
 /** Leaves out a line that repeats the one before it. */
@@ -45,7 +48,8 @@ const noFleet = (): never => {
 export async function composeAgent(home: AgentHome, { enrolment, keyring, key, log }: Standing) {
   const { config, directories, system, environment, clock, timers, ids } = home;
   const { fleet, machine } = enrolment;
-  const secrets = { home: homedir(), timers };
+  const received = receiveSecrets(key);
+  const secrets = { secretStore: received.store, home: homedir(), timers };
   const presence = system.socketPath(directories.runtime, 'presence');
   let welcome: Welcome | null = null;
 
@@ -90,7 +94,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     warn: log,
   };
   const host = await openHost(options, (context) => system.drivers(context));
-  const { drivers, facts: ownFacts, logs, upkeep, contracts: _, beginAttending, close, ...served } = host;
+  const { drivers, facts: ownFacts, logs, upkeep, backups, contracts: _, beginAttending, close, ...served } = host;
   const { workload, attendant } = drivers;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
@@ -113,6 +117,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const guarded = guardedHost(context, ownFacts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
     ...served,
+    ...(drivers.linux && { backups, secrets: received.port }),
     release: { ...host.release, accepts },
     host: {
       async look(asked) {
@@ -127,6 +132,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       audit: (target, { sealedAtMs, ...asked }, signal) =>
         upkeep.audit(target, { ...asked, sealedAtMs: Math.max(sealedAtMs, Date.parse(key.record.notBefore)) }, signal),
       logs: (target) => logs.list(target),
+      removeFiles: (...asked) => upkeep.removeFiles(...asked).finally(() => received.forget(asked[0])),
       logPage: logPages(logs, timers),
       async realPaths(target, paths) {
         const grants = new Grants(home);

@@ -1,19 +1,24 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
+import { backupDirectory } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
+import type { CallSubject } from '@idunn/machine';
 import {
   type AgentFile,
   type AgentPower,
+  companionLaunch,
+  type Directories,
   type HealthContract,
   hostInterpreters,
   type LaunchContract,
+  migrationRuns,
   type Plan,
   plannedSecrets,
   type StateContract,
   withCommandSecrets,
 } from '@idunn/release';
 import type { AgentHome } from './home.ts';
-import { powersOfPlan } from './powers.ts';
+import { changesState, powersOfPlan } from './powers.ts';
 
 /** The grants that a call needs on this machine. */
 export interface AgentNeeds {
@@ -30,6 +35,7 @@ interface Asked {
   readonly state?: StateContract | null | undefined;
   readonly health?: HealthContract | undefined;
   readonly runners?: Plan['runners'];
+  readonly transition?: NonNullable<Plan['transition']>;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
@@ -37,13 +43,15 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state, health, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
+  const runs = changesState(asked) ? migrationRuns(asked) : [];
+  const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
   const confined = Object.values(runners).filter((runner) => 'mounts' in runner);
   return {
     target,
     powers: powersOfPlan(asked),
     programs: [
       ...Object.values(runners).flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
-      ...(launch === undefined ? [] : hostInterpreters(launch).map(({ path }) => path)),
+      ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
       ...(probe !== null && 'literal' in probe ? [probe.literal] : []),
     ],
@@ -131,6 +139,13 @@ export class Grants {
 }
 
 const listOf = (words: readonly string[]): string => `[${words.map((word) => JSON.stringify(word)).join(', ')}]`;
+
+/** The backup paths that need a grant. The agent's own directory for the target's backups needs none. */
+export function backupPaths(directories: Directories, { target, backups = [] }: CallSubject): readonly string[] {
+  const own = target === undefined ? null : backupDirectory(directories, { target });
+  const isOwn = (path: string): boolean => own !== null && isAbsolute(path) && holds(realOf(own), realOf(path));
+  return backups.flatMap((path) => (path === undefined || isOwn(path) ? [] : path));
+}
 
 export function holds(outer: string, inner: string): boolean {
   const way = relative(outer, inner);

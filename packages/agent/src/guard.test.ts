@@ -173,3 +173,36 @@ test('a look reaches no path that is not granted, and makes no signer then', asy
   );
   assert.deepEqual(admitted, [target]);
 });
+
+test('a backup path needs a place, unless it lies in the agent’s own directory for that target', async (t) => {
+  const { top, directory, write, codeOf } = machine(t, ...ALL);
+  const own = join(directory, 'agent/backups', target);
+  const check = (file: string) => codeOf({ method: 'backups.check', target, state, backups: [file] });
+  assert.equal(await check(join(own, 'one.tar.gz')), 'agent-not-granted');
+  write(...ALL, 'powers = ["backups"]');
+  mkdirSync(own, { recursive: true });
+  symlinkSync(top, join(own, 'link'));
+  for (const file of [join(own, 'one.tar.gz'), join(directory, 'data/one.tar.gz')])
+    assert.equal(await check(file), null);
+  for (const file of [`${own}/../other/one.tar.gz`, `${own}/../../keys/key`, `${own}/link/one.tar.gz`, 'one.tar.gz']) {
+    assert.equal(await check(file), 'agent-not-granted', file);
+  }
+});
+
+test('a withdrawn target is not restored, and a migration can still be ended without its power', async (t) => {
+  const { codeOf } = machine(t, ALL[1] ?? '', 'powers = ["restore"]');
+  assert.equal(await codeOf({ method: 'restore.replace', target, state }), 'agent-not-granted');
+  assert.equal(await codeOf({ method: 'migration.revoke', target, state }), null);
+});
+
+test('a migration needs its powers and its interpreter only if the binding permits it', async (t) => {
+  const { guard } = machine(t, ...ALL, ...NODE);
+  const run = { program: { ...launch.program, origin: 'host', path: '/opt/other' }, args: [] };
+  const linesFor = async (kind: string) => {
+    const migrating = { ...plan, transition: { kind, migrations: [{ run }] } } as unknown as Plan;
+    return (await guard({ method: 'release.accepts', target, plan: migrating }))?.detail;
+  };
+  assert.equal(await linesFor('none'), undefined);
+  const lines = ['powers = ["migrations", "backups", "restore"]', '[programs]', 'other = "/opt/other"'];
+  assert.deepEqual(await linesFor('migrate'), { lines });
+});

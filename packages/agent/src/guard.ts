@@ -1,7 +1,7 @@
 import { type Refusal, unknown } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
 import type { HostPort } from '@idunn/release';
-import { Grants, needsOf } from './grants.ts';
+import { backupPaths, Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfCall } from './powers.ts';
 
@@ -28,13 +28,15 @@ export function createGuard(
     const { method, plan, launch, target } = call;
     if (method === 'host.look' || OWN_RECORDS.test(method)) return null;
     const begins = method.startsWith('release.') ? plan !== undefined : launch !== undefined;
-    const isExcused = !begins && target !== undefined && context.wasGranted(target);
+    const called = powersOfCall(method);
+    const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
     const needs = needsOf(begins ? (plan ?? call) : { target: isExcused ? undefined : target, state: call.state });
-    const powers = [...needs.powers, ...powersOfCall(method)];
-    if (needs.target === undefined && powers.length + needs.programs.length + needs.paths.length === 0) return null;
+    const powers = [...needs.powers, ...called];
+    const paths = [...needs.paths, ...backupPaths(context.directories, call)];
+    if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
-    const lacking = new Grants(context).whyNot(context.machine, { ...needs, powers });
+    const lacking = new Grants(context).whyNot(context.machine, { ...needs, powers, paths });
     if (lacking !== null || granted.replaces.length === 0) return lacking;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);

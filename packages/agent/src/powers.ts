@@ -1,6 +1,13 @@
-import type { AgentPower, LaunchContract, Plan } from '@idunn/release';
+import { type AgentPower, type LaunchContract, type Plan, plannedSecrets, withCommandSecrets } from '@idunn/release';
 
-type Asked = Partial<Pick<Plan, 'runners'>> & { readonly launch?: LaunchContract | undefined };
+type Asked = Partial<Pick<Plan, 'runners' | 'transition'>> & { readonly launch?: LaunchContract | undefined };
+
+/** A recipe may list migrations that its binding does not permit. Those never run. */
+export const changesState = ({ transition }: Asked): boolean =>
+  transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined);
+
+const hasStoredSecret = ({ launch, runners = {} }: Asked): boolean =>
+  withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]).some((one) => 'storedFor' in one);
 
 /** The powers that building or starting something needs. */
 const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
@@ -12,17 +19,29 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
     ({ runners = {} }) => Object.values(runners).some(({ kind }) => /^(?:container|dockerfile)$/.test(kind)),
   ],
   ['compile', ({ launch }) => launch?.compiled !== undefined],
+  // A migration begins with a backup, and a failed one ends with a restore.
+  ['migrations', changesState],
+  ['backups', changesState],
+  ['restore', changesState],
+  ['secrets', hasStoredSecret],
 ];
 
 /** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
-const BY_CALL: Readonly<Record<string, AgentPower>> = {
+const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
   exec: 'exec',
+  backups: 'backups',
+  restore: 'restore',
+  migration: 'migrations',
+  secrets: 'secrets',
+  // These only end what has begun, so they need no power.
+  'backups.discard': null,
+  'migration.revoke': null,
 };
 
 export const powersOfPlan = (asked: Asked): AgentPower[] =>
   BY_PLAN.flatMap(([power, isNeeded]) => (isNeeded(asked) ? [power] : []));
 
 export function powersOfCall(method: string): AgentPower[] {
-  const power = BY_CALL[method] ?? BY_CALL[method.split('.')[0] ?? ''];
-  return power === undefined ? [] : [power];
+  const power = BY_CALL[method in BY_CALL ? method : (method.split('.')[0] ?? '')] ?? null;
+  return power === null ? [] : [power];
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { openKeyring } from '@idunn/drivers';
-import { listenPrivately, type Outcome, ok, type Refusal, within } from '@idunn/kernel';
+import { listenPrivately, type Outcome, ok, ownUser, type Refusal, within } from '@idunn/kernel';
 import { boundedLog } from '@idunn/kernel/helper';
 import { type Callee, createResponder, readsOf } from '@idunn/machine';
 import { composeAgent } from './compose.ts';
@@ -48,8 +48,10 @@ export async function runAgent(
   log('agent', `version ${version}, process ${process.pid}: ${enrolment.machine} of ${enrolment.fleet}, dials ${url}`);
 
   const agent = await composeAgent(home, { enrolment, keyring, key: key.value, log });
+  // Under root, programs run as other users. Each presence is signed, as on the observer's own socket.
+  const audience = ownUser().uid === 0 ? 'everybody' : 'this-user';
   const presence = await listenOnceFree(
-    () => listenPrivately(agent.presence, timers, (socket) => agent.callee.acceptPresence(socket)),
+    () => listenPrivately(agent.presence, timers, (socket) => agent.callee.acceptPresence(socket), audience),
     timers,
     () => log('agent', `another process holds ${agent.presence}; no presence is relayed until it lets go`),
   );

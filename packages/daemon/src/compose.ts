@@ -35,7 +35,6 @@ import { Agents } from './machines/agents.ts';
 import { machinePorts } from './machines/engine-ports.ts';
 import { machineParts } from './machines/parts.ts';
 import { redactOn } from './machines/redact.ts';
-import { createMigrations } from './migrations.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
@@ -143,7 +142,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   engine.subscribe((event) => {
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
-    if (event.event === 'outcome') drivers.backup.discard(event.transaction);
+    if (event.event === 'outcome') backups.discard(event.target, event.transaction);
     if (event.event === 'outcome') void drivers.routeSettings.follow(targetOf(event.target));
     bindings.hear(event);
     certificates.hear(event);
@@ -198,6 +197,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       policies.start();
       await certificates.start();
       backups.scheduler.look();
+      // A backup that is due waits for its machine.
+      drivers.agents.onChange(() => backups.scheduler.look());
       const listening = await listenForRole(server, context.operatorSocket, context.machine.timers);
       if (!listening.ok) return listening;
       await telemetry.start();
@@ -286,10 +287,8 @@ async function engineOver(
     ...drivers.hosts.local,
     workload: rehearsed.over(drivers.workload),
     removal: createRemoval(context, drivers),
-    restore: drivers.backup,
     route: drivers.routes,
     site: drivers.sites.port,
-    migration: createMigrations(context, drivers),
   };
   return createEngine(
     {
@@ -297,7 +296,7 @@ async function engineOver(
       timers,
       ids,
       store,
-      ...machinePorts(context, drivers.hosts, local),
+      ...machinePorts(context, drivers, local),
       home,
       policies,
       trust: createTrustJudge(context.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),

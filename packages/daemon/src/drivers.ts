@@ -6,7 +6,6 @@ import {
   CommitSubjects,
   checkReadable,
   createAcmeDriver,
-  createBackupDriver,
   createBootstrapCorrelator,
   createGitSource,
   createObserverLink,
@@ -49,7 +48,6 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
-import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
@@ -208,7 +206,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, digests, mover, linux } = host.drivers;
+  const { workload, lease, backup, digests, mover, linux } = host.drivers;
   const { delegated, rehearsalSandbox } = linux;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
@@ -243,15 +241,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
   };
   const hosts: Hosts = createHosts(context, agents, { ...host, release }, packages);
-  const backup = createBackupDriver({
-    scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
-    lease,
-    directoryOf: (target) =>
-      backupDirectory(backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding)),
-    checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
-    timers,
-    log: (text) => context.log.warn({ part: 'backups' }, text),
-  });
   const fileServer = fileServerOn(context, delegated);
   // The file server is given no secret.
   const redact = async (activation: string, text: string): Promise<string> =>

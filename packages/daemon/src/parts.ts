@@ -178,7 +178,7 @@ export function apiParts(
     upcomingOf(plan) {
       if (isStaticPlan(plan)) return [];
       const bound = context.fleet.last.fleet.bindings.get(plan.target);
-      const { schedule } = backupSettings(context.directories, plan.target, bound?.binding);
+      const { schedule } = backupSettings(plan.target, bound?.binding);
       return upcoming(plan.launch.jobs ?? [], schedule, context.machine.clock.wallMs());
     },
     policyOf: (plan) => plannedPolicy(context, plan),

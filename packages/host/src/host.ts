@@ -1,7 +1,8 @@
 import type { MachinePorts } from '@idunn/authority';
-import type { AttendantDriver, ChannelDriver, LogReader, Separation, SqliteLease } from '@idunn/drivers';
+import type { AttendantDriver, BackupDriver, ChannelDriver, LogReader, Separation, SqliteLease } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
+import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { Runtime } from './runtime/port.ts';
@@ -13,11 +14,14 @@ export interface Host extends Omit<MachinePorts, 'route'> {
   readonly upkeep: HostUpkeep;
   /** Absent on Windows, and on an older agent. */
   readonly exec?: ExecPort;
+  /** Absent on Windows and on an older agent, as are `restore` and `migration`. */
+  readonly backups?: HostBackups;
 }
 
 /** The host of the machine that this process runs on. */
 export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly release: ReleaseService;
+  readonly backups: HostBackups;
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
   readonly doctor: HostDoctor;
@@ -48,6 +52,7 @@ export interface Teardown {
 /** The drivers that are the same on every system. */
 export interface SharedDrivers {
   readonly lease: SqliteLease;
+  readonly backup: BackupDriver;
   readonly digests: DigestMemo;
   readonly channel: ChannelDriver;
   /** Holds the lease connection for programs that do not use the SDK. */

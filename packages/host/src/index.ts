@@ -1,3 +1,5 @@
+export { backupDirectory, prepareBackupDirectory } from './backups/directory.ts';
+export type * from './backups/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
 export { openHost } from './open-host.ts';

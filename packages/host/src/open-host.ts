@@ -11,8 +11,10 @@ import {
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
+import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
 import type { LocalHost } from './host.ts';
+import { openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
 import { createReleases } from './release/release.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
@@ -56,11 +58,14 @@ export async function openHost<R extends Runtime>(
     log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
-  const drivers = { ...runtime, lease, digests, channel, attendant, mover };
+  const { backups, restore, driver: backup } = openBackups(options, lease);
+  const drivers = { ...runtime, lease, backup, digests, channel, attendant, mover };
   return {
     ...programPorts(drivers),
     release,
     ...(tools && { contracts: tools.contracts }),
+    backups,
+    ...(runtime.linux && { restore, migration: openMigration(options, runtime.linux, { backup, lease, release }) }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: createUpkeep(options, drivers),
     ...(linux && { exec: { start: (...asked) => linux.workload.startExec(...asked) } }),
@@ -82,6 +87,7 @@ export async function openHost<R extends Runtime>(
     async close() {
       channel.closeAll();
       attendant.letGo();
+      await backup.close();
       await lease.close();
       workload.close();
     },

@@ -11,6 +11,7 @@ export type * from './ports/agent-ports.ts';
 export { readsOf, unreadBy } from './ports/calls.ts';
 export { type RemoteOptions, type RemotePorts, remotePorts } from './ports/remote-ports.ts';
 export type { CallSubject } from './ports/row.ts';
+export { type SealSecret, type SecretsPort, storedSecretsOf } from './ports/secret-calls.ts';
 export { type ServedPorts, type ServeOptions, servePorts } from './ports/serve-ports.ts';
 export { AgentRefused } from './ports/stubs.ts';
 export * from './ports/upkeep-port.ts';

@@ -66,6 +66,7 @@ export { PROTECTIONS } from './model/drivers.ts';
 export type * from './model/graph.ts';
 export { nodeOf } from './model/graph.ts';
 export type * from './model/migration.ts';
+export { migrationRuns } from './model/migration.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export { type PackageContract, pinnedRef } from './model/package.ts';
 export type * from './model/plan.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { name, reasonShape } from './command.ts';
 import { digest, instant } from './common.ts';
 
-/** An absolute path of the daemon's machine. */
+/** An absolute path on the target's machine. */
 const path = z.string().startsWith('/').max(4_096);
 
 /** `to` is a new file, or a directory for one. Without it the backup goes to the target's backup directory. */

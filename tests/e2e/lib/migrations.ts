@@ -27,9 +27,9 @@ export class Migrating {
   readonly #fleet: Fleet;
   readonly root: string;
 
-  constructor(fleet: Fleet) {
+  constructor(fleet: Fleet, root = join(fleet.work, 'world')) {
     this.#fleet = fleet;
-    this.root = join(fleet.work, 'world');
+    this.root = root;
   }
 
   async permit(): Promise<void> {

@@ -124,8 +124,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'writes into the log of a migration',
   },
   { path: `${drivers}/state/sqlite-lease/exchange.ts`, rule: 'write', because: 'exchanges the stores of a state' },
-  { path: `${daemon}/backups/keeper.ts`, rule: 'write', because: 'deletes old scheduled backups' },
-  { path: `${daemon}/backups/settings.ts`, rule: 'write', because: 'makes the default directory of backups' },
+  { path: 'packages/host/src/backups/backups.ts', rule: 'write', because: 'deletes old backups' },
+  { path: 'packages/host/src/backups/directory.ts', rule: 'write', because: 'makes the default directory of backups' },
   { path: `${drivers}/runtime/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
   { path: `${drivers}/system/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   {

@@ -29,6 +29,8 @@ export interface MigrationGrant extends StateChange {
 export interface MigrationBackup {
   readonly file: string;
   readonly digest: string;
+  /** The size of the file, if it can still be read. */
+  readonly bytes?: number;
 }
 
 /** Given only once every process of the run was seen gone. `interrupted`: it began, and nobody saw how it ended. */

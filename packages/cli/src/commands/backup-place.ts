@@ -4,6 +4,8 @@ import type { Removal } from '@idunn/client';
 
 /** Why no backup can be written to a file or into a directory; `null` if nothing is seen against it. */
 export async function whyNoPlace(directory: string, to: string, { leaves }: Removal): Promise<string | null> {
+  // A state on another machine is shown as MACHINE:PATH. `to` is then a path there, which only its agent can check.
+  if (leaves.some(({ path }) => !path.startsWith('/'))) return null;
   const path = resolve(directory, to);
   const found = await stat(path).catch(() => null);
   if (found !== null && !found.isDirectory()) return 'it exists, and a backup replaces nothing';

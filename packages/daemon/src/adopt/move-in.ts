@@ -3,10 +3,11 @@ import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
 import { fileNameOf, outermost, packOriginals, startHelper, whyNoWayBack, withOriginals } from '@idunn/drivers';
+import { prepareBackupDirectory } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
-import { backupDirectory, backupSettings } from '../backups/settings.ts';
+import { backupSettings } from '../backups/settings.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 
 /** While nobody serves, the target is planned for the backup, the restore and the deployment. */
@@ -101,8 +102,8 @@ export async function packForRestore(
   const plan = await planOf(deps, request, signal);
   if (!plan.ok) return plan;
   const facts = factsOf(deps, plan.value, by, `adopted from ${unit}`);
-  const settings = backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding);
-  const file = join(await backupDirectory(settings), fileNameOf(facts));
+  const { location } = backupSettings(target, fleet.last.fleet.bindings.get(target)?.binding);
+  const file = join(await prepareBackupDirectory(directories, location), fileNameOf(facts));
   const id = machine.ids.fresh('adopt');
   const draft = join(dirname(file), `.${id}.partial`);
   const { scratch } = deps.drivers.backup;

@@ -3,12 +3,18 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
+import type { MigrationGrant } from '@idunn/authority';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { BackupKeeper, IDUNN } from './keeper.ts';
+
+const location = { target: 'app' };
+const host = { backups: { remove: async (_target: string, file: string) => rmSync(file) } };
+const drivers = { hosts: { on: () => host } } as unknown as Drivers;
+const fleet = { last: { fleet: { id: 'here', bindings: new Map() } } };
 
 test('F13: retention deletes only scheduled backups of this fleet that have the name it gave them', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
@@ -24,35 +30,34 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
   const others = [backup(5, { kind: 'manual' }), backup(4, { fleet: 'there' }), backup(3, {}, 'app_keep-me.tar.gz')];
   const kept = [newest, backup(8), ...others];
   const context = {
-    fleet: { last: { fleet: { id: 'here' } } },
-    store: { commit: async () => {} },
+    fleet,
+    store: { get: async () => null, commit: async () => {} },
     machine: { clock: { wallMs: () => 0 } },
   };
-  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
-  t.mock.method(keeper, 'list', async () => ok({ backups: [...kept, backup(2), backup(1)], unreadable: [] }));
-  await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers);
+  t.mock.method(keeper, 'list', async () =>
+    ok({ backups: [...kept, backup(2), backup(1)], unreadable: [], directory }),
+  );
+  await keeper.prune('app', { location, schedule: null, keep: 2 }, newest.file);
   assert.deepEqual(readdirSync(directory).toSorted(), kept.map(({ file }) => basename(file)).toSorted());
   const doubtful = [9, 8, 7].map((day) => backup(day, { warnings: ['app.db seems to be encrypted'] }));
   const backups = [...doubtful, backup(6, { losses: [{ kind: 'damaged', text: '' }] }), backup(2), backup(1)];
-  t.mock.method(keeper, 'list', async () => ok({ backups, unreadable: [] }));
-  await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
+  t.mock.method(keeper, 'list', async () => ok({ backups, unreadable: [], directory }));
+  await keeper.prune('app', { location, schedule: null, keep: 2 }, newest.file);
   const left = backups.map(({ file }) => existsSync(file));
   assert.deepEqual(left, [true, true, false, false, true, false], 'the last one without a finding stays');
 });
 
-test('a cut that opens while a backup finds its directory stops that backup', async (t) => {
-  const work = mkdtempSync(join(tmpdir(), 'idunn-k-'));
-  t.after(() => rmSync(work, { recursive: true }));
-  const directory = join(work, 'backups');
-  const cut = { whole: false, backup: '/b/1' };
-  const context = {
-    store: { get: async () => ({ value: existsSync(directory) ? { cut } : {} }) },
-    machines: { entry: () => null },
-    machine: { clock: { wallMs: () => 0 } },
+test('a cut that opens while a backup looks at its state stops that backup', async (t) => {
+  let record = {};
+  const context = { store: { get: async () => ({ value: record }) }, machine: { clock: { wallMs: () => 0 } } };
+  const whyStateGone = async () => {
+    record = { cut: { whole: false, backup: '/b/1' } };
+    return null;
   };
-  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers, { whyStateGone });
   t.mock.method(keeper, 'servedPlan', async () => ({ source: {}, state: {} }) as Plan);
-  const settings = { directory, isOwn: true, schedule: null, keep: 2 };
+  const settings = { location, schedule: null, keep: 2 };
   const taken = await keeper.take({ target: 'app', kind: 'scheduled', by: IDUNN }, t.signal, settings);
   assert.match(taken.ok ? '' : taken.refusal.reason, /half migrated/);
 });
@@ -66,12 +71,15 @@ test('further attempts of a failed migration never displace the backup from befo
   });
   const cut = { whole: false, backup: join(directory, 'first') };
   const context = {
+    fleet,
     store: { get: async () => ({ value: { cut } }), commit: async () => {} },
     machine: { clock: { wallMs: () => 0 } },
   };
-  const keeper = new BackupKeeper(context as unknown as DaemonContext, {} as Drivers);
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers);
   t.mock.method(keeper, 'scheduled', async () => backups);
-  t.mock.method(keeper, 'settingsOf', () => ({ directory, isOwn: true, schedule: null, keep: 1 }));
-  await keeper.note(backups[0] ?? assert.fail());
+  t.mock.method(keeper, 'settingsOf', () => ({ location, schedule: null, keep: 1 }));
+  t.mock.method(keeper, 'servedPlan', async () => null);
+  const grant = { plan: { target: 'app' }, keepsSchema: true } as MigrationGrant;
+  await keeper.note(grant, { file: join(directory, 'third'), digest: '' });
   assert.deepEqual(readdirSync(directory).toSorted(), ['first', 'third']);
 });

@@ -1,14 +1,22 @@
-import { stat, unlink } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { askedEntry, type EngineApi, lastServed, onDuty, type Requester } from '@idunn/authority';
-import { type BackupFile, type BackupListing, fileNameOf, hasSoundDatabases, listBackups } from '@idunn/drivers';
+import { basename } from 'node:path';
+import {
+  askedEntry,
+  type EngineApi,
+  lastServed,
+  type MigrationBackup,
+  type MigrationGrant,
+  onDuty,
+  type Requester,
+} from '@idunn/authority';
+import { type BackupFile, fileNameOf, hasSoundDatabases } from '@idunn/drivers';
+import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { whyMachineRefuses } from '../machines/refusals.ts';
+import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
-import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';
+import { type BackupSettings, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
@@ -22,16 +30,16 @@ export interface BackupOrder {
 
 type StatefulPlan = Plan & { readonly state: StateContract };
 
-/** Takes, lists, checks and prunes the backups of a fleet's targets, and writes what it does into the history. */
+/** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
 export class BackupKeeper {
   readonly #context: DaemonContext;
-  readonly #drivers: Pick<Drivers, 'backup' | 'release'>;
+  readonly #drivers: Pick<Drivers, 'hosts' | 'release'>;
   readonly #engine: Pick<EngineApi, 'whyStateGone'> | undefined;
 
-  /** Whoever takes backups gives the engine. */
+  /** `take` needs the engine, to refuse a state that is gone. */
   constructor(
     context: DaemonContext,
-    drivers: Pick<Drivers, 'backup' | 'release'>,
+    drivers: Pick<Drivers, 'hosts' | 'release'>,
     engine?: Pick<EngineApi, 'whyStateGone'>,
   ) {
     this.#engine = engine;
@@ -40,8 +48,7 @@ export class BackupKeeper {
   }
 
   settingsOf(target: string): BackupSettings {
-    const { directories, fleet } = this.#context;
-    return backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding);
+    return backupSettings(target, this.#context.fleet.last.fleet.bindings.get(target)?.binding);
   }
 
   /** The plan of the release that served last; `null` if none did, or the service has left with its data. */
@@ -52,24 +59,29 @@ export class BackupKeeper {
     return last === null ? null : readServicePlan(store, last.plan);
   }
 
-  async take(
-    order: BackupOrder,
-    signal: AbortSignal,
-    settings = this.settingsOf(order.target),
-  ): Promise<Outcome<BackupFile>> {
+  /** Whether the machine has an agent that is not connected now. */
+  isSilent(machine: string): boolean {
+    return this.#drivers.hosts.on(machine).link?.standing().kind === 'silent';
+  }
+
+  take(order: BackupOrder, signal: AbortSignal, settings = this.settingsOf(order.target)) {
+    return this.#take(order, signal, settings).catch(asRefused);
+  }
+
+  async #take(order: BackupOrder, signal: AbortSignal, { location }: BackupSettings): Promise<Outcome<BackupFile>> {
     const { target, kind, by, to } = order;
     const { clock, ids } = this.#context.machine;
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
-    const { fleet, source, state, launch } = plan.value;
+    const { fleet, machine, source, state, launch } = plan.value;
+    const backups = this.#backupsOn(machine, target);
+    if (!backups.ok) return backups;
     const gone = await this.#engine?.whyStateGone(target, state);
     if (gone) return refused(gone);
     const takenAt = new Date(clock.wallMs()).toISOString();
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
-    const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
-    const file = isFile ? to : join(to ?? (await backupDirectory(settings)), fileNameOf(about));
-    // It would pass for a good backup of the old schema, and in time displace those that are.
-    // Nothing is awaited between this reading and the backup's turn, so a migration that begins later waits for it.
+    // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
+    // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const record = await readRecord(this.#context.store, 'target', target);
     const cut = record?.cut;
     if (cut?.whole === false) {
@@ -77,12 +89,12 @@ export class BackupKeeper {
       return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
     }
     const isLive = record !== null && onDuty(record) !== null;
-    const request = { id: ids.fresh('backup'), state, launch, file, about, isLive };
-    const taken = await this.#drivers.backup.take(request, signal);
+    const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive };
+    const taken = await backups.value.take(to === undefined ? request : { ...request, to }, signal);
     if (!taken.ok) return taken;
+    const { file, bytes, manifest } = taken.value;
     const went = await this.#engine?.whyStateGone(target, state);
-    if (went) return unlink(file).then(() => refused(went));
-    const { bytes, manifest } = taken.value;
+    if (went) return backups.value.remove(target, file).then(() => refused(went));
     // Nobody reads the answer to a scheduled backup.
     const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
     if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
@@ -93,14 +105,14 @@ export class BackupKeeper {
   async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
-    const id = this.#context.machine.ids.fresh('check');
-    return this.#drivers.backup.check({ id, file, state: plan.value.state }, signal);
+    const backups = this.#backupsOn(plan.value.machine, target);
+    const request = { id: this.#context.machine.ids.fresh('check'), file, state: plan.value.state };
+    return backups.ok ? backups.value.check(target, request, signal).catch(asRefused) : backups;
   }
 
-  async list(target: string, { directory }: Pick<BackupSettings, 'directory'>): Promise<Outcome<BackupListing>> {
-    return listBackups(directory, target).then(ok, (error: unknown) =>
-      refused(refusal('backup-unreadable', `${directory} cannot be read: ${String(error)}.`)),
-    );
+  async list(target: string, { location }: BackupSettings): Promise<Outcome<LocatedBackups>> {
+    const backups = await this.#backupsOf(target);
+    return backups.ok ? backups.value.list(location).catch(asRefused) : backups;
   }
 
   /**
@@ -132,20 +144,34 @@ export class BackupKeeper {
     const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
     const lastSound = sound.includes(newest) ? newest : sound[0];
     const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
+    const backups = await this.#backupsOf(target);
     for (const { file } of older.slice(settings.keep - 1)) {
-      if (file === lastSound) continue;
-      await unlink(file);
+      if (file === lastSound || !backups.ok) continue;
+      await backups.value.remove(target, file);
       await this.record(IDUNN, 'backup.deleted', target, { file });
     }
   }
 
-  /** A deployment has taken a backup. Those before a change of the schema stay for ever. */
-  async note({ file, bytes, manifest: { target, digest, kind } }: BackupFile): Promise<void> {
-    await this.record(IDUNN, 'backup.taken', target, { file, bytes, digest });
-    if (kind !== 'deployment') return;
+  /** Records the backup that a deployment took, and prunes. Those before a change of the schema stay for ever. */
+  async note({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
+    await this.record(IDUNN, 'backup.taken', target, { ...taken });
+    if (!keepsSchema) return;
     // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
     const cut = (await readRecord(this.#context.store, 'target', target))?.cut;
-    await this.prune(target, this.settingsOf(target), file, kind, cut?.backup ? [cut.backup] : []);
+    await this.prune(target, this.settingsOf(target), taken.file, 'deployment', cut?.backup ? [cut.backup] : []);
+  }
+
+  /** The backups are on the machine that served the target last, or else on that of its binding. */
+  async #backupsOf(target: string): Promise<Outcome<HostBackups>> {
+    const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding.node;
+    return this.#backupsOn((await this.servedPlan(target))?.machine ?? bound ?? this.#context.machine.name, target);
+  }
+
+  #backupsOn(machine: string, target: string): Outcome<HostBackups> {
+    const { backups } = this.#drivers.hosts.on(machine);
+    if (backups !== undefined) return ok(backups);
+    const tooOld = refusal('agent-too-old', `The agent of ${machine} cannot take backups.`);
+    return refused(whyMachineRefuses(this.#context, { target, machine }, 'backup') ?? tooOld);
   }
 
   /** A target that never served here has the state that its next deployment would have. */
@@ -154,8 +180,6 @@ export class BackupKeeper {
     const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
     if (!planned.ok) return planned;
     const { plan } = planned.value;
-    const elsewhere = whyMachineRefuses(this.#context, plan, 'backup');
-    if (elsewhere !== null) return refused(elsewhere);
     const { state } = plan;
     return state === null
       ? refused(refusal('nothing-to-back-up', `${target} keeps no state.`))

@@ -15,7 +15,7 @@ import { BackupKeeper } from './keeper.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
 
-/** The backups of a fleet: what the API speaks for, and the scheduler, which begins with its first `look`. */
+/** The backups of a fleet: the API's parts, and the scheduler, which starts at its first `look`. */
 export function composeBackups(
   context: DaemonContext,
   drivers: Drivers,
@@ -25,6 +25,8 @@ export function composeBackups(
   readonly scheduler: BackupScheduler;
   readonly offsite: OffsiteParts;
   readonly uploader: OffsiteUploader;
+  /** Call it when a transaction has ended. If the machine is silent, its agent cleans up at its next start. */
+  readonly discard: (target: string, transaction: string) => void;
 } {
   const { fleet, machine } = context;
   const keeper = new BackupKeeper(context, drivers, engine);
@@ -39,10 +41,11 @@ export function composeBackups(
     const awaited = uploader.awaited(own).map(({ file }) => file);
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
   };
-  const { parts: offsite, uploader } = composeOffsite(context, { keeper, source: drivers.source, look, prune }, engine);
+  const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, keeper, look, prune }, engine);
   const scheduler: BackupScheduler = new BackupScheduler({
     keeper: {
       settingsOf,
+      isSilent: (machine) => keeper.isSilent(machine),
       servedPlan: (target) => keeper.servedPlan(target),
       scheduled: (target, settings) => keeper.scheduled(target, settings),
       take: (...order) => keeper.take(...order),
@@ -73,13 +76,13 @@ export function composeBackups(
       const settings = settingsOf(target);
       const listed = await keeper.list(target, settings);
       if (!listed.ok) return listed;
-      const { directory, schedule, keep } = settings;
+      const { schedule, keep } = settings;
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
       return ok({
         schema: 'idunn.backups/v1',
         target,
-        directory,
+        directory: listed.value.directory,
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
         backups: listed.value.backups.map((one) => {
           const isThere = uploader.holds(basename(one.file));
@@ -89,7 +92,12 @@ export function composeBackups(
       });
     },
   };
-  return { parts, scheduler, offsite, uploader };
+  const discard = (target: string, transaction: string): void =>
+    void drivers.hosts
+      .on(engine.machineOf(target))
+      .backups?.discard(transaction)
+      .catch(() => {});
+  return { parts, scheduler, offsite, uploader, discard };
 }
 
 function answerOf({ manifest: whole, ...file }: BackupFile): BackupAnswer {

@@ -20,14 +20,16 @@ function bench(lastMs: number | null) {
     isBound: true,
     isValid: true,
     isRemoved: false,
+    isSilent: false,
     answer: async (): Promise<Outcome<BackupFile>> => ok(fileAt(0)),
   };
   const scheduler = new BackupScheduler({
     keeper: {
       settingsOf: () => {
         const schedule = world.isBound && world.isValid ? { cron: '0 0 * * *', timeZone: 'UTC' } : null;
-        return { directory: '/backups', isOwn: false, keep: 2, schedule };
+        return { location: { target: 'app' }, keep: 2, schedule };
       },
+      isSilent: () => world.isSilent,
       servedPlan: async () => (world.isRemoved ? null : ({ state: {} } as Plan)),
       scheduled: async () => (lastMs === null ? [] : [fileAt(lastMs)]),
       take: () => {
@@ -127,5 +129,20 @@ test('a target that was removed is not backed up, though its binding stays', asy
   await pass(0);
   world.isRemoved = true;
   await pass(RETRY_MS);
+  assert.deepEqual([seen.attempts, seen.causes], [1, []]);
+});
+
+test('I10: a backup waits for a silent machine, becomes overdue, and is taken on its return', async () => {
+  const { seen, world, pass } = bench(500);
+  world.isSilent = true;
+  await pass(RETRY_MS);
+  assert.deepEqual([seen.attempts, seen.causes, seen.isUnsure], [0, [], true]);
+  world.isSilent = false;
+  await pass(0);
+  world.isSilent = true;
+  await pass(DAY_MS + OVERDUE_MS + MINUTE_MS);
+  assert.deepEqual([seen.attempts, seen.causes], [0, ['backup-overdue']]);
+  world.isSilent = false;
+  await pass(0);
   assert.deepEqual([seen.attempts, seen.causes], [1, []]);
 });

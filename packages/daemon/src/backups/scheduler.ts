@@ -13,7 +13,7 @@ const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overd
 const UNRESTORABLE: ReadonlySet<IncidentCode> = new Set(['backup-unrestorable']);
 
 export interface SchedulerDeps {
-  readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
+  readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'isSilent' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
   /** Targets that have a binding file, and whether it is free of faults. */
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
@@ -32,6 +32,8 @@ interface Watched {
   failure: { readonly because: string; readonly retryMs: number } | null;
   /** What would stop a restore of the last backup. No file says it, so it is unknown until one was taken. */
   obstacles?: readonly string[];
+  /** Its machine does not answer. That is no failure: the backup waits, and in time it is overdue. */
+  isWaiting?: boolean;
 }
 
 /** Takes scheduled backups, one at a time in the fleet. Missed times are made up for by one backup. */
@@ -92,7 +94,10 @@ export class BackupScheduler {
     for (const [target, watched] of this.#watched) {
       try {
         // Nothing is due before a release with state has served, or after the target was removed.
-        if (!(await this.#hasState(target))) {
+        const plan = await this.#deps.keeper.servedPlan(target);
+        watched.isWaiting = plan !== null && plan.state !== null && this.#deps.keeper.isSilent(plan.machine);
+        if (watched.isWaiting) continue;
+        if ((plan?.state ?? null) === null) {
           watched.obstacles = [];
           watched.dueMs = 'unread';
           watched.failure = null;
@@ -153,7 +158,7 @@ export class BackupScheduler {
         causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);
       }
       // What an earlier daemon reported stays open until a backup has succeeded (I10).
-      const isOpen = dueMs === 'unread' ? this.#working !== null : dueMs <= nowMs;
+      const isOpen = dueMs === 'unread' ? this.#working !== null || watched.isWaiting === true : dueMs <= nowMs;
       report(target, causes, isOpen ? CODES : obstacles === undefined ? UNRESTORABLE : undefined);
       if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));
     }
@@ -170,5 +175,5 @@ const faultOf = (target: string): [IncidentCode, string] => [
 const after = ({ settings }: Watched, atMs: number): number =>
   nextTime(settings.schedule, atMs) ?? Number.POSITIVE_INFINITY;
 
-const attemptMs = ({ dueMs, failure }: Watched): number =>
-  dueMs === 'unread' ? Number.POSITIVE_INFINITY : Math.max(dueMs, failure?.retryMs ?? 0);
+const attemptMs = ({ dueMs, failure, isWaiting }: Watched): number =>
+  dueMs === 'unread' || isWaiting === true ? Number.POSITIVE_INFINITY : Math.max(dueMs, failure?.retryMs ?? 0);

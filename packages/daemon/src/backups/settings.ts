@@ -1,6 +1,5 @@
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { Binding, Directories, Fleet, Schedule } from '@idunn/release';
+import type { BackupLocation } from '@idunn/host';
+import type { Binding, Fleet, Schedule } from '@idunn/release';
 import { isCovered } from '../offsite/settings.ts';
 
 /** Scheduled backups that are kept if the binding does not say. */
@@ -10,20 +9,17 @@ const KEEP_WITH_BUCKET = 2;
 
 /** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
 export interface BackupSettings {
-  readonly directory: string;
-  /** Idunn makes only its own directory. A bound one that is missing may be a disk that is not mounted. */
-  readonly isOwn: boolean;
+  readonly location: BackupLocation;
   readonly schedule: Schedule | null;
   readonly keep: number;
   /** The schedule is that of `[offsite]`. */
   readonly isImplied?: true;
 }
 
-export function backupSettings(directories: Directories, target: string, binding?: Binding): BackupSettings {
+export function backupSettings(target: string, binding?: Binding): BackupSettings {
   const { backup_root: root, backup_schedule: cron, backup_time_zone: zone, backup_keep: keep } = binding?.state ?? {};
   return {
-    directory: root ?? join(directories.state, 'backups', target),
-    isOwn: root === undefined,
+    location: { target, ...(root !== undefined && { backupRoot: root }) },
     schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
     keep: keep ?? KEEP,
   };
@@ -34,10 +30,4 @@ export function scheduledSettings(own: BackupSettings, fleet: Fleet, target: str
   if (own.schedule !== null || fleet.offsite === undefined || !isCovered(fleet, target)) return own;
   const keep = fleet.bindings.get(target)?.binding.state?.backup_keep ?? KEEP_WITH_BUCKET;
   return { ...own, schedule: fleet.offsite.schedule, keep, isImplied: true };
-}
-
-/** The directory for a new backup. If it is missing and cannot be made, the driver says so when it writes there. */
-export async function backupDirectory({ directory, isOwn }: BackupSettings): Promise<string> {
-  if (isOwn) await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});
-  return directory;
 }

@@ -1,20 +1,30 @@
 import type { FleetPorts, MachinePorts } from '@idunn/authority';
 import type { Host } from '@idunn/host';
+import { withBackupSettings } from '../backups/engine-ports.ts';
+import { BackupKeeper } from '../backups/keeper.ts';
 import type { DaemonContext } from '../context.ts';
-import type { Hosts } from './hosts.ts';
+import type { Drivers } from '../drivers.ts';
 
 /** Which ports the engine gets for which machine. */
 export function machinePorts(
-  { machine, machines, fleet }: DaemonContext,
-  hosts: Hosts,
+  context: DaemonContext,
+  drivers: Pick<Drivers, 'hosts' | 'release'>,
   local: MachinePorts,
 ): Pick<FleetPorts, 'on' | 'machineOf' | 'otherMachines'> {
-  const made = new Map<Host, MachinePorts>([[hosts.local, local]]);
+  const { machine, machines, fleet, log } = context;
+  const { hosts } = drivers;
+  const keeper = new BackupKeeper(context, drivers);
+  const made = new Map<Host, MachinePorts>();
+  // Not a spread: optional ports follow the agent's greeting.
+  const portsOf = (host: Host): MachinePorts =>
+    Object.create(host === hosts.local ? local : host, {
+      removal: { value: local.removal },
+      ...withBackupSettings(host, keeper, (text) => log.warn({ part: 'backups' }, text)),
+    });
   return {
     on(name) {
       const host = hosts.on(name);
-      // Not a spread: optional ports follow the agent's greeting.
-      const ports = made.get(host) ?? (Object.create(host, { removal: { value: local.removal } }) as MachinePorts);
+      const ports = made.get(host) ?? portsOf(host);
       made.set(host, ports);
       return ports;
     },

@@ -1,8 +1,10 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
-import type { OtherMachine } from '@idunn/release';
+import { type OtherMachine, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
+import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
+import { sealSecretFor } from './secrets.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
 export { urlOf } from './listener.ts';
@@ -43,6 +45,7 @@ export class RunningHub {
         fleet.last.fleet.bindings.get(target)?.binding.node === name ||
         machines.entry(name)?.signers.some((one) => one.target === target) === true,
       presenceSocket: presenceSocket(directories),
+      sealSecret: sealSecretFor(this.#context, name),
       log: this.#log,
     });
     ports.link.onStanding(() => {
@@ -95,6 +98,9 @@ export class RunningHub {
         const unread = unreadBy(reads).join(', ');
         if (unread !== '')
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));
+        // The agent checks that it can read every secret.
+        const generated = await generateSecrets(this.#context, plan.target, plannedSecrets(plan));
+        if (!generated.ok) return generated;
         const accepted = await release.accepts(plan);
         if (accepted.ok) await machines.noteSigner(name, plan.target, plan.signer);
         return accepted;

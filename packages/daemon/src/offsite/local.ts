@@ -3,6 +3,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import { type BackupFile, fileNameOf, type GitSource } from '@idunn/drivers';
+import type { HostBackups } from '@idunn/host';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { type BackupKeeper, IDUNN } from '../backups/keeper.ts';
 import type { DaemonContext } from '../context.ts';
@@ -32,8 +33,10 @@ export class LocalBackups {
   readonly #context: DaemonContext;
   readonly #keeper: BackupKeeper;
   readonly #source: Pick<GitSource, 'bundle'>;
+  readonly #backups: HostBackups;
 
-  constructor(context: DaemonContext, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>) {
+  constructor(context: DaemonContext, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>, backups: HostBackups) {
+    this.#backups = backups;
     this.#context = context;
     this.#keeper = keeper;
     this.#source = source;
@@ -44,8 +47,10 @@ export class LocalBackups {
     const { fleet, targets } = this.#context.fleet.last;
     const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
     for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
-      const directory = targets.includes(subject) ? this.#keeper.settingsOf(subject).directory : this.#directory;
-      const listed = await this.#keeper.list(subject, { directory });
+      const ofFleet = { target: subject, backupRoot: this.#directory };
+      const listed = await this.#backups.list(
+        targets.includes(subject) ? this.#keeper.settingsOf(subject).location : ofFleet,
+      );
       if (!listed.ok) faults.push(listed.refusal);
       const isOurs = ({ file, manifest }: BackupFile): boolean =>
         manifest.fleet === fleet.id &&

@@ -10,9 +10,8 @@ import { OffsiteUploader } from './uploader.ts';
 
 const actions = () => import('./actions.ts');
 
-interface OffsiteDeps {
+interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'> {
   readonly keeper: BackupKeeper;
-  readonly source: Drivers['source'];
   /** Has the scheduler take up changed settings; the uploader follows it. */
   readonly look: () => void;
   /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
@@ -21,11 +20,11 @@ interface OffsiteDeps {
 
 export function composeOffsite(
   context: DaemonContext,
-  { keeper, source, look, prune }: OffsiteDeps,
+  { keeper, hosts, source, look, prune }: OffsiteDeps,
   engine: Pick<EngineApi, 'reportBackups'>,
 ): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
   const { fleet, machine, directories } = context;
-  const local = new LocalBackups(context, keeper, source);
+  const local = new LocalBackups(context, keeper, source, hosts.local.backups);
   const uploader = new OffsiteUploader({
     settings: () => fleet.last.fleet.offsite,
     local,

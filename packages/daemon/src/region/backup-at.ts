@@ -4,10 +4,11 @@ import type { RegionBackup } from '@idunn/client';
 import { assembleBackup, type BackupDriver, fileNameOf } from '@idunn/drivers';
 import type { CopiesDriver } from '@idunn/drivers/copies';
 import { type FetchedFiles, fetchFilesAt } from '@idunn/drivers/file-copies';
+import { prepareBackupDirectory } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
-import { backupDirectory, backupSettings } from '../backups/settings.ts';
+import { backupSettings } from '../backups/settings.ts';
 import type { DaemonContext } from '../context.ts';
 import { servedLast } from '../verify/dossier.ts';
 import { required } from './packages/context.ts';
@@ -77,7 +78,7 @@ export async function backUpMoment(
   }
 
   const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
-  const directory = await backupDirectory(backupSettings(context.directories, service, binding));
+  const directory = await prepareBackupDirectory(context.directories, backupSettings(service, binding).location);
   const file = join(directory, fileNameOf(about).replace('_manual.', '_bucket.'));
   const made = await assembleBackup(
     backup.scratch,

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { Removal } from '@idunn/client';
 import { stateEntries } from '@idunn/drivers';
+import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
@@ -39,7 +40,9 @@ export async function previewRemoval(
   const stores = state === undefined ? [] : stateEntries(state).map((entry) => join(state.root, entry));
   const boundRoot = binding?.node === machine ? binding.state?.root : undefined;
   const roots = await existing([...new Set([state?.root, boundRoot])].filter((root) => root !== undefined));
-  const backups = new Set([undefined, binding].map((one) => backupSettings(directories, target, one).directory));
+  const backups = new Set(
+    [undefined, binding].map((one) => backupDirectory(directories, backupSettings(target, one).location)),
+  );
   const own = [
     ...[...backups].map((path) => ({ what: 'backups', path }) as const),
     { what: 'binding', path: bound?.document.file ?? join(fleet.directory, 'bindings', `${target}.toml`) },

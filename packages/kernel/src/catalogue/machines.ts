@@ -35,8 +35,7 @@ export const machinesErrors = entries({
   },
   'not-on-machine': {
     reason: 'The command works only for targets on the daemon’s own machine.',
-    remedy:
-      'See in docs/machines.md what works through an agent. For a backup, run idunn down and copy the state on that machine.',
+    remedy: 'See in docs/machines.md what works through an agent.',
     ...USER_FINAL,
   },
   'agent-silent': {

@@ -7,9 +7,10 @@ import type {
   RoutePort,
   WorkloadPort,
 } from '@idunn/authority';
-import type { ExecPort } from '@idunn/host';
+import type { ExecPort, HostBackups } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
+import type { SecretsPort } from './secret-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
 
 export interface AgentReleasePort
@@ -32,8 +33,10 @@ export interface AgentPorts {
   readonly jobs?: JobPort;
   /** An agent on Windows has none. */
   readonly route?: RoutePort;
+  readonly backups?: HostBackups;
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;
+  readonly secrets?: SecretsPort;
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
 }

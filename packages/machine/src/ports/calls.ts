@@ -6,7 +6,8 @@ import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
-import { migration, restore } from './state-calls.ts';
+import { secrets } from './secret-calls.ts';
+import { backups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
@@ -44,8 +45,10 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   lease,
   jobs,
   route,
+  backups,
   migration,
   restore,
+  secrets,
   upkeep,
   exec: execRows,
   agent,
@@ -78,7 +81,7 @@ export const replySchema = z.union([
 const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
 /** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
-export const OPTIONAL_PORTS = ['exec', 'jobs', 'migration', 'restore'] as const;
+export const OPTIONAL_PORTS = ['exec', 'jobs', 'backups', 'migration', 'restore', 'secrets'] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */
 export function unreadBy(reads: readonly string[]): readonly string[] {

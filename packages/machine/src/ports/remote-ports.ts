@@ -17,6 +17,7 @@ import { type AgentEvent, agentEventSchema } from './events.ts';
 import { remoteExec } from './exec-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
+import type { SealSecret } from './secret-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
 
@@ -28,6 +29,8 @@ export interface RemoteOptions {
   readonly isHere: (target: string) => boolean;
   /** The observer's `presence.sock`. Without it, no presence is relayed. */
   readonly presenceSocket?: string;
+  /** Without it, no stored secret is sent. */
+  readonly sealSecret?: SealSecret;
   readonly log: (line: string) => void;
 }
 
@@ -49,7 +52,8 @@ const over = <Stub extends object, Own extends object>(stub: Stub, own: Own): Om
 /** Creates the ports of another machine. Call it before registering any other `onStanding` listener on the caller. */
 export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts {
   const { machine, clock, timers, isHere, presenceSocket, log } = options;
-  const stub = <Port extends Parameters<typeof stubOf>[2]>(port: Port) => stubOf(caller, machine, port);
+  const stub = <Port extends Parameters<typeof stubOf>[2]>(port: Port) =>
+    stubOf(caller, machine, port, options.sealSecret);
   const [release, workload, channel] = [stub('release'), stub('workload'), stub('channel')];
   const agent = stub('agent');
   const copy = new PresenceCopy(caller, clock);

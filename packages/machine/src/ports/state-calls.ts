@@ -5,10 +5,12 @@ import {
   type RestorePort,
   type StateChange,
 } from '@idunn/authority';
+import type { HostBackups, LocatedBackups } from '@idunn/host';
+import { backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
 import { claim } from './lease-calls.ts';
 import type { CallRows, CallSubject } from './row.ts';
-import { count, evidence, list, name, object, outcome, plan, text } from './words.ts';
+import { count, evidence, launch, list, name, nothing, object, outcome, plan, state, text, typed } from './words.ts';
 
 // No call here holds its target's turn. Each may take hours, and the engine goes on reading the lease meanwhile.
 // The host's drivers order the work on one state themselves, so a repeat waits for the call that it repeats.
@@ -35,7 +37,10 @@ const end = object({
   warnings,
 });
 
-const ofState = ({ plan: { target, state } }: Pick<StateChange, 'plan'>): CallSubject => ({ target, state });
+const ofState = (asked: Pick<StateChange, 'plan'>): CallSubject => ({
+  target: asked.plan.target,
+  state: asked.plan.state,
+});
 const ofChange = (asked: StateChange): CallSubject => ({
   ...ofState(asked),
   plan: asked.plan,
@@ -50,7 +55,12 @@ export const migration: CallRows<MigrationPort> = {
     about: ofChange,
     long: 'shared',
   },
-  backUp: { args: grant, answer: outcome(object({ file: text, digest: text })), about: ofChange, long: 'own' },
+  backUp: {
+    args: grant,
+    answer: outcome(object({ file: text, digest: text, bytes: count.exactOptional() })),
+    about: ofChange,
+    long: 'own',
+  },
   run: { args: grant, answer: outcome(end), about: ofChange, long: 'own' },
   revoke: { args: grant, answer: evidence(end), about: ofState },
 };
@@ -73,4 +83,41 @@ export const restore: CallRows<RestorePort> = {
     about: (asked) => ({ ...ofState(asked), backups: [asked.file, asked.backupRoot] }),
     long: 'shared',
   },
+};
+
+// The API shows a backup as its manifest together with the name and size of its file.
+const manifest = shownBackup.omit({ file: true, bytes: true, offsite: true }).extend({
+  schema: z.literal('idunn.backup-manifest/v1'),
+  losses: list(object({ kind: text, text })).exactOptional(),
+});
+const backupFile = typed<LocatedBackups['backups'][number]>(object({ file: text, bytes: count, manifest }));
+const location = { target: name, backupRoot };
+// `about.target` and `about.takenAt` become a part of the file's name.
+const about = shownBackup
+  .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true })
+  .extend({ target: name, takenAt: z.iso.datetime() });
+const taking = { id: name, state, launch, about, isLive: z.boolean().exactOptional(), to: text.exactOptional() };
+
+export const backups: CallRows<HostBackups> = {
+  take: {
+    args: z.tuple([object({ ...location, ...taking })]),
+    answer: outcome(backupFile),
+    about: (asked) => ({ target: asked.target, state: asked.state, backups: [asked.to ?? asked.backupRoot] }),
+    long: 'own',
+  },
+  check: {
+    args: z.tuple([name, object({ id: name, file: text, state })]),
+    answer: outcome(backupFile),
+    about: (target, asked) => ({ target, state: asked.state, backups: [asked.file] }),
+    long: 'own',
+  },
+  list: {
+    args: z.tuple([object(location)]),
+    answer: outcome(
+      object({ directory: text, backups: list(backupFile), unreadable: list(object({ file: text, because: text })) }),
+    ),
+    about: (asked) => ({ target: asked.target, backups: [asked.backupRoot] }),
+  },
+  remove: { args: z.tuple([name, text]), answer: nothing, about: (target, file) => ({ target, backups: [file] }) },
+  discard: { args: z.tuple([name]), answer: nothing, about: () => ({}) },
 };

@@ -5,19 +5,34 @@ import { z } from 'zod';
 import type { Caller } from '../connection.ts';
 import { CALLS, type CarriedPorts, replySchema } from './calls.ts';
 import type { CallRow } from './row.ts';
+import { type SealSecret, sendSecrets, storedSecretsOf } from './secret-calls.ts';
 import { list, object, text } from './words.ts';
 
 const notesSchema = list(object({ step: text, text }));
 
 /**
  * Creates a port whose methods are calls to the agent. An optional method exists only while the agent's greeting lists
- * it.
+ * it. With `seal`, the stub first sends the stored secrets that a call needs.
  */
-export function stubOf<Port extends keyof CarriedPorts>(caller: Caller, machine: string, port: Port) {
+export function stubOf<Port extends keyof CarriedPorts>(
+  caller: Caller,
+  machine: string,
+  port: Port,
+  seal?: SealSecret,
+) {
   async function ask(method: string, row: CallRow, given: readonly unknown[]): Promise<unknown> {
     const signal = given.find((one) => one instanceof AbortSignal);
     const listener = given.find((one) => typeof one === 'function') as ReleaseProgress | undefined;
     const sent = given.filter((one) => one !== undefined && one !== signal && one !== listener);
+    const subject = seal === undefined ? {} : row.about(...sent);
+    const stored = storedSecretsOf(subject);
+    if (seal !== undefined && stored[0] !== undefined) {
+      const secrets = caller.greeting()?.reads.includes('secrets.give')
+        ? stubOf(caller, machine, 'secrets')
+        : undefined;
+      const why = await sendSecrets(secrets, seal, subject.target ?? stored[0].storedFor, stored);
+      if (why !== null) return answerFor(row, why);
+    }
     const progress = (notes: Json): void => {
       for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);
     };

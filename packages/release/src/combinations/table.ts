@@ -60,9 +60,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     // State
     migration: MIGRATE_AT_START,
     'release-command': START_SCRIPT,
-    backup: 'Back the state up on that machine, for example with a scheduled job.',
     offsite: OWN_MACHINE,
-    'stored-secret': 'Keep the secret in a file on that machine, and name the file in the binding.',
     // Runtimes and builds
     systemd: PROCESS_DRIVER,
     container: OWN_MACHINE,

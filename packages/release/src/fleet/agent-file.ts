@@ -23,7 +23,17 @@ const label = program.refine(
 );
 
 /** What an agent does only when `powers` names it. */
-export const AGENT_POWERS = ['systemd', 'containers', 'nomad', 'compile', 'exec'] as const;
+export const AGENT_POWERS = [
+  'systemd',
+  'containers',
+  'nomad',
+  'compile',
+  'exec',
+  'backups',
+  'restore',
+  'migrations',
+  'secrets',
+] as const;
 export type AgentPower = (typeof AGENT_POWERS)[number];
 
 export const agentShape = {

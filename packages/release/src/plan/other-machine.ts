@@ -112,7 +112,7 @@ export function checkPlanForAgent(
     void faults.push(...cellFaults(refusedCell(row, places), file, at, 'feature-not-yet-supported', message));
   const secrets = withCommandSecrets(plannedSecrets(plan));
   for (const name of new Set(secrets.flatMap((one) => ('storedFor' in one ? [one.name] : [])))) {
-    const message = `${name} is a stored secret, and those never leave this machine: name a file on ${node}`;
+    const message = `${name} is a stored secret, and its agent cannot receive those: name a file on ${node}`;
     refuse('stored-secret', document, placeOfSecret(binding, name), message);
   }
   const [writable] = writableAsked(asked.recipe);

@@ -38,7 +38,9 @@ export const rememberSecrets = async (
   activation: string,
   values: readonly SecretValue[],
 ): Promise<Outcome<'kept'>> =>
-  secretStore === undefined || values.length === 0 ? ok('kept') : secretStore.given.keep(target, activation, values);
+  secretStore?.given === undefined || values.length === 0
+    ? ok('kept')
+    : secretStore.given.keep(target, activation, values);
 
 /** Whether an activation was given other secrets than it would be given now; what cannot be read now is another. */
 export async function secretsChanged(launch: LaunchContract, kept: string, sources: SecretSources): Promise<boolean> {

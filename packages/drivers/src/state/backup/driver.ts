@@ -23,7 +23,11 @@ export interface BackupDriver extends RestorePort {
   readonly scratch: Scratch;
   /** Runs work on a state after the backups and restores of it that are under way. */
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
-  take(request: TakeRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Takes the state's turn at once, also if the name of the file is not known yet. */
+  take(
+    request: Omit<TakeRequest, 'file'> & { readonly file: string | Promise<string> },
+    signal: AbortSignal,
+  ): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Like `verify`, for a rehearsal, which needs no room beside the state. */
@@ -58,7 +62,9 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     scratch,
     inTurn,
     take: (request, signal) =>
-      inTurn(request.state.root, () => takeBackup({ scratch, lease }, request, orClosed(signal))),
+      inTurn(request.state.root, async () =>
+        takeBackup({ scratch, lease }, { ...request, file: await request.file }, orClosed(signal)),
+      ),
     async check(request, signal) {
       await swept;
       const verified = await verifyBackup(scratch, request, orClosed(signal));

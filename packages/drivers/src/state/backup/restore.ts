@@ -23,8 +23,8 @@ import { unpackedIn, verifyBackup } from './verify.ts';
 export interface RestoreDeps {
   readonly scratch: Scratch;
   readonly lease: Pick<SqliteLease, 'read' | 'exchange' | 'finishExchange'>;
-  /** Where the copy of a target's old state goes. */
-  readonly directoryOf: (target: string) => Promise<string>;
+  /** The directory for the copy of a target's old state. `backupRoot` is that of the request. */
+  readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
   /** Refuses a plan whose secrets cannot be read now. */
   readonly checkSecrets?: (plan: Plan) => Promise<Outcome<unknown>>;
 }
@@ -91,7 +91,7 @@ export class Restorer {
     // An unmounted disk may hold half of this exchange (I10).
     if (!isThere(state.root)) return refused(refusal('restore-unfinished', `The state root ${state.root} is missing.`));
     const about = aboutOld(request);
-    const file = join(await this.#deps.directoryOf(plan.target), fileNameOf(about));
+    const file = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(about));
     // The workload's user could put a link in the way of root. Its next start gives the state back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
     const keepsOld = async (): Promise<boolean> => !(await backupAt(file).then(isComplete, () => false));

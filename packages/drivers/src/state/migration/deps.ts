@@ -10,6 +10,6 @@ export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly backup: BackupDriver;
   readonly lease: SqliteLease;
   readonly clock: Clock;
-  /** Where a target's backups go. */
-  readonly directoryOf: (target: string) => Promise<string>;
+  /** The directory for a target's backups. `backupRoot` is that of the request. */
+  readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }

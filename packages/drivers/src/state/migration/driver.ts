@@ -15,15 +15,15 @@ import { programStepsOf, type TasksEnd } from './tasks.ts';
 export interface MigrationDriverOptions extends MigrationDeps {
   /** A private directory on a disk, for the grants. */
   readonly directory: string;
-  /** The commit that served last. */
-  readonly revisionOf: (target: string) => Promise<string | null>;
-  readonly onBackup: (backup: BackupFile) => void;
+  /** The commit that served last, for a grant that names none. */
+  readonly revisionOf?: (target: string) => Promise<string | null>;
+  readonly onBackup?: (backup: BackupFile) => void;
 }
 
 /** Backs up and migrates states. It first ends the migrations that an earlier daemon left. */
 export class Migrations implements MigrationPort {
   readonly #deps: MigrationDriverOptions;
-  readonly #book: GrantStore;
+  readonly #grants: GrantStore;
   readonly #swept: Promise<unknown>;
   readonly #turns = new Turns();
   /** By grant, what ends the call that is under way. */
@@ -31,7 +31,7 @@ export class Migrations implements MigrationPort {
 
   constructor(options: MigrationDriverOptions) {
     this.#deps = options;
-    this.#book = new GrantStore(options.directory);
+    this.#grants = new GrantStore(options.directory);
     this.#swept = options.programs.sweep().catch(() => {});
   }
 
@@ -42,23 +42,24 @@ export class Migrations implements MigrationPort {
     const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;
     const { target, source } = grant.plan;
     return this.#inTurn(grant, outer, async (signal) => {
-      const use = this.#book.read(grant);
-      if (use.backup !== null) return ok(use.backup);
+      const use = this.#grants.read(grant);
+      if (use.backup !== null) return ok(await withSize(use.backup));
       const why = await this.#whyVoid(grant);
       if (why !== null) return isVoid(why);
-      const [directory, revision] = [await directoryOf(target), (await revisionOf(target)) ?? source.commit];
+      const directory = await directoryOf(target, grant.backupRoot);
+      const revision = grant.revision ?? (await revisionOf?.(target)) ?? source.commit;
       const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
       if (!taken.ok) return taken;
       const kept = { file: taken.value.file, digest: taken.value.manifest.digest };
-      await this.#book.write(grant, { backup: kept });
-      onBackup(taken.value);
-      return ok(kept);
+      await this.#grants.write(grant, { backup: kept });
+      onBackup?.(taken.value);
+      return ok({ ...kept, bytes: taken.value.bytes });
     });
   }
 
   run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
     return this.#inTurn(grant, outer, async (signal) => {
-      const use = this.#book.read(grant);
+      const use = this.#grants.read(grant);
       if (use.status === 'spent') return this.#endOf(grant);
       if (use.backup === null) return isVoid('no backup was taken for it');
       const before = await backupAt(use.backup.file).then(
@@ -73,8 +74,8 @@ export class Migrations implements MigrationPort {
   revoke: MigrationPort['revoke'] = (grant) => {
     this.#busy.get(grant.id)?.abort();
     return this.#inTurn(grant, null, async () => {
-      if (this.#book.read(grant).status !== 'spent')
-        return this.#book.write(grant, { status: 'void' }).then(() => absent);
+      if (this.#grants.read(grant).status !== 'spent')
+        return this.#grants.write(grant, { status: 'void' }).then(() => absent);
       const end = await this.#endOf(grant);
       return end.ok ? seen(end.value) : unknown(end.refusal.reason);
     }).catch((error: unknown) => unknown(messageOf(error)));
@@ -101,7 +102,7 @@ export class Migrations implements MigrationPort {
       await programs.end(id);
       return steps.ok ? isVoid(why ?? '') : steps;
     }
-    await this.#book.write(grant, { status: 'spent' });
+    await this.#grants.write(grant, { status: 'spent' });
     const failed = (detail: string): TasksEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
     const warned = (end: TasksEnd, after: readonly string[] = []) => {
       const warnings = [...new Set([...before, ...after])];
@@ -126,7 +127,7 @@ export class Migrations implements MigrationPort {
 
   /** How the run of a spent grant ended. */
   async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
-    const { end } = this.#book.read(grant);
+    const { end } = this.#grants.read(grant);
     if (end !== null) return ok(end);
     const output = await this.#deps.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
     // Without a program nothing was begun that could be half done.
@@ -150,12 +151,12 @@ export class Migrations implements MigrationPort {
     if (user.ok && user.value !== null) await closeState(state, user.value);
     const detail = `the old stores are in ${aside.value}`;
     const end = aside.value === null ? known : { ...known, outcome: 'succeeded' as const, detail };
-    await this.#book.write(grant, { end });
+    await this.#grants.write(grant, { end });
     return ok(end);
   }
 
   async #whyVoid(grant: MigrationGrant): Promise<string | null> {
-    const { status } = this.#book.read(grant);
+    const { status } = this.#grants.read(grant);
     if (status !== 'open') return status === 'void' ? 'it was revoked' : 'it is spent';
     return whyNotFenced(this.#deps.lease, stateOf(grant.plan), grant.epoch);
   }
@@ -173,6 +174,12 @@ export class Migrations implements MigrationPort {
     });
   }
 }
+
+const withSize = (backup: MigrationBackup): Promise<MigrationBackup> =>
+  backupAt(backup.file).then(
+    ({ bytes }) => ({ ...backup, bytes }),
+    () => backup,
+  );
 
 const isVoid = (because: string): Outcome<never> =>
   refused(refusal('migration-grant-void', `The migration was not started: ${because}.`));

@@ -33,7 +33,7 @@ export async function rehearseChange(
   const { plan, release, from } = change;
   const { target, launch, health, rehearsal } = plan;
   const state = stateOf(plan);
-  const directory = await deps.directoryOf(target);
+  const directory = await deps.directoryOf(target, change.backupRoot);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
   let expectedGapMs = 0;

@@ -7,10 +7,15 @@ import { readSecretFile } from './file.ts';
 import type { SecretValue } from './records.ts';
 import { notSet, type SecretStore } from './store.ts';
 
+/** The part of a secret store that starting a program needs. An agent has only the values that the daemon sent it. */
+export interface StoredSecrets extends Pick<SecretStore, 'read'>, Partial<Pick<SecretStore, 'given'>> {
+  list(target: string): Promise<readonly { readonly name: string }[]>;
+}
+
 /** What it takes to read secrets. */
 export interface SecretSources {
   /** Without one, no secret is stored. */
-  readonly secretStore?: SecretStore;
+  readonly secretStore?: StoredSecrets;
   /** The home directory of the daemon's user, where commands find their configuration. */
   readonly home?: string;
   readonly timers: Timers;

@@ -34,14 +34,16 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
   const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
   const replaced = [...covered, '/dev', ...namesOf(view.state.root)];
   const sockets = view.sockets.flatMap(socketAt).filter((path) => !replaced.some((over) => isBelow(path, over)));
-  const show = (path: string): Mount => [path, ['--ro-bind', path, path]];
+  // Bubblewrap would create the missing parents of a bind mount so that a user other than root cannot enter them.
+  const parentOf = (path: string) => (covered.some((over) => isBelow(path, over)) ? ['--dir', dirname(path)] : []);
+  const show = (path: string): Mount => [path, [...parentOf(path), '--ro-bind', path, path]];
   const mounts: readonly Mount[] = [
     ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),
     ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
     ...interpreterPaths(view.interpreter, covered).map(show),
     ...namesOf(view.release).map(show),
     ...namesOf(view.activationDirectory).map(show),
-    ...namesOf(view.state.root).map((path): Mount => [path, ['--bind', view.state.source, path]]),
+    ...namesOf(view.state.root).map((path): Mount => [path, [...parentOf(path), '--bind', view.state.source, path]]),
   ];
   return [
     [bubblewrap, '--unshare-net', '--unshare-pid', '--unshare-ipc', '--die-with-parent'],

@@ -1,0 +1,32 @@
+import { notSet, openBox, type StoredSecrets } from '@idunn/drivers';
+import { type KeyFile, ok, refusal, refused } from '@idunn/kernel';
+import type { SecretsPort } from '@idunn/machine';
+
+/** The stored secrets that the daemon has sent. They stay in memory, because it sends them again before each use. */
+export function receiveSecrets({ record, signingKey }: KeyFile) {
+  const byTarget = new Map<string, Map<string, Buffer>>();
+  const store: StoredSecrets = {
+    async read(target, name) {
+      const value = byTarget.get(target)?.get(name);
+      return value === undefined ? notSet(target, [name]) : ok(value);
+    },
+    list: async (target) => [...(byTarget.get(target)?.keys() ?? [])].map((name) => ({ name })),
+  };
+  const port: SecretsPort = {
+    async give(_target, secrets) {
+      for (const { storedFor, name, box } of secrets) {
+        const values = byTarget.get(storedFor) ?? new Map<string, Buffer>();
+        byTarget.set(storedFor, values);
+        values.delete(name);
+        if (box === null) continue;
+        const opened = openBox(record.publicKey, signingKey.privateKey, box);
+        if (opened === null) {
+          return refused(refusal('secret-key-unusable', `The secret ${name} was not encrypted to this machine’s key.`));
+        }
+        values.set(name, Buffer.from(opened, 'base64'));
+      }
+      return ok('kept');
+    },
+  };
+  return { store, port, forget: (target: string): void => void byTarget.delete(target) };
+}

@@ -1,0 +1,37 @@
+import type { MachinePorts, MigrationPort, RestorePort } from '@idunn/authority';
+import type { BackupKeeper } from './keeper.ts';
+
+/**
+ * A host reads no binding and no record. These ports add both to the engine's requests: where backups go, and which
+ * commit the state belongs to. They also record the backup of each deployment in the history.
+ */
+export function withBackupSettings(
+  host: Pick<MachinePorts, 'restore' | 'migration'>,
+  keeper: BackupKeeper,
+  warn: (text: string) => void,
+): PropertyDescriptorMap {
+  const located = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
+    const { backupRoot } = keeper.settingsOf(request.plan.target).location;
+    return backupRoot === undefined ? request : { ...request, backupRoot };
+  };
+  const restore = (port: RestorePort): RestorePort => ({
+    verify: (request, signal) => port.verify(request, signal),
+    replace: (request, signal) => port.replace(located(request), signal),
+  });
+  const migration = (port: MigrationPort): MigrationPort => ({
+    rehearse: (change, signal) => port.rehearse(located(change), signal),
+    async backUp(grant, signal) {
+      const { commit: revision } = ((await keeper.servedPlan(grant.plan.target)) ?? grant.plan).source;
+      const taken = await port.backUp(located({ ...grant, revision }), signal);
+      if (taken.ok) keeper.note(grant, taken.value).catch((error: unknown) => warn(String(error)));
+      return taken;
+    },
+    run: (grant, signal) => port.run(grant, signal),
+    revoke: (grant) => port.revoke(grant),
+  });
+  // Getters, because an agent's ports follow its greeting.
+  return {
+    restore: { get: () => host.restore && restore(host.restore) },
+    migration: { get: () => host.migration && migration(host.migration) },
+  };
+}

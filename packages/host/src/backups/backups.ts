@@ -1,0 +1,56 @@
+import { stat, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { RestorePort } from '@idunn/authority';
+import {
+  type BackupDriver,
+  backupAt,
+  checkReadable,
+  createBackupDriver,
+  fileNameOf,
+  listBackups,
+  type SqliteLease,
+} from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { HostOptions } from '../options.ts';
+import { backupDirectory, directoryFinder, prepareBackupDirectory } from './directory.ts';
+import type { HostBackupRequest, HostBackups } from './port.ts';
+
+/** Creates the ports that back up and restore the states of this machine, and the driver behind both. */
+export function openBackups(
+  { directories, uid, secrets, timers, warn }: Pick<HostOptions, 'directories' | 'uid' | 'secrets' | 'timers' | 'warn'>,
+  lease: SqliteLease,
+): { readonly backups: HostBackups; readonly restore: RestorePort; readonly driver: BackupDriver } {
+  const driver = createBackupDriver({
+    // Under root, a workload's user makes the copy, and it cannot enter the state directory.
+    scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
+    lease,
+    directoryOf: directoryFinder(directories),
+    checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
+    timers,
+    log: (text) => warn('backups', text),
+  });
+
+  async function fileFor(request: HostBackupRequest): Promise<string> {
+    const { to, about } = request;
+    const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
+    return isFile ? to : join(to ?? (await prepareBackupDirectory(directories, request)), fileNameOf(about));
+  }
+
+  const backups: HostBackups = {
+    take: (request, signal) => driver.take({ ...request, file: fileFor(request) }, signal),
+    check: (_target, request, signal) => driver.check(request, signal),
+    async list(location) {
+      const directory = backupDirectory(directories, location);
+      return listBackups(directory, location.target).then(
+        (listing) => ok({ ...listing, directory }),
+        (error: unknown) => refused(refusal('backup-unreadable', `${directory} cannot be read: ${String(error)}.`)),
+      );
+    },
+    async remove(target, file) {
+      if ((await backupAt(file)).manifest.target !== target) throw new Error(`${file} is not a backup of ${target}`);
+      await unlink(file);
+    },
+    discard: async (transaction) => driver.discard(transaction),
+  };
+  return { backups, restore: driver, driver };
+}

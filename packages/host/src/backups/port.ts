@@ -1,0 +1,31 @@
+import type { BackupFile, BackupListing, TakeRequest, VerifyRequest } from '@idunn/drivers';
+import type { Outcome } from '@idunn/kernel';
+
+/** Says where the backups of a target are. */
+export interface BackupLocation {
+  readonly target: string;
+  /** `state.backup_root` of the binding. Without it, the machine uses its own directory for the target. */
+  readonly backupRoot?: string;
+}
+
+export interface HostBackupRequest extends Omit<TakeRequest, 'file' | 'mayBeEmpty'>, BackupLocation {
+  /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
+  readonly to?: string;
+}
+
+export interface LocatedBackups extends BackupListing {
+  readonly directory: string;
+}
+
+/** The backup files of one machine. Every path is a path of that machine. `RestorePort` puts a backup back. */
+export interface HostBackups {
+  /** Copies a state while its program runs. A restore or migration that is asked for later waits for the copy. */
+  take(request: HostBackupRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Checks a file as a restore would, and keeps nothing of it. */
+  check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
+  /** Deletes a backup. Throws if the file is not a backup of this target. */
+  remove(target: string, file: string): Promise<void>;
+  /** Deletes what a restore unpacked, after its transaction has ended. */
+  discard(transaction: string): Promise<void>;
+}

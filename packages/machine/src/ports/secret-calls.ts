@@ -1,0 +1,66 @@
+import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
+import { plannedSecrets, withCommandSecrets } from '@idunn/release';
+import { z } from 'zod';
+import type { CallRows, CallSubject } from './row.ts';
+import { done, list, name, object, text } from './words.ts';
+
+/** Names a value in the daemon's secret store. */
+export interface StoredSecretName {
+  readonly storedFor: string;
+  readonly name: string;
+}
+
+export interface SealedSecret extends StoredSecretName {
+  /** The value in base64, encrypted to the machine's key. `null`: the secret is not set. */
+  readonly box: { readonly ephemeral: string; readonly encrypted: string } | null;
+}
+
+export interface SecretsPort {
+  /** Replaces the agent's copies of these secrets, which `target` is about to need. */
+  give(target: string, secrets: readonly SealedSecret[]): Promise<Outcome<'kept'>>;
+}
+
+/** Reads a stored secret, and encrypts it for one machine. */
+export type SealSecret = (secret: StoredSecretName) => Promise<Outcome<SealedSecret>>;
+
+const sealed = object({ storedFor: text, name: text, box: object({ ephemeral: text, encrypted: text }).nullable() });
+
+export const secrets: CallRows<SecretsPort> = {
+  give: { args: z.tuple([name, list(sealed)]), answer: done('kept'), about: (target) => ({ target }) },
+};
+
+/** A call carries secrets until their ciphertexts exceed this. One more of the largest size still fits a frame. */
+const BATCH_BYTES = 400_000;
+
+/** The stored secrets that the programs of a call are given. */
+export function storedSecretsOf({ plan, launch }: CallSubject): readonly StoredSecretName[] {
+  const asked = withCommandSecrets(plan === undefined ? (launch?.secrets ?? []) : plannedSecrets(plan));
+  return asked.flatMap((one) =>
+    'storedFor' in one ? { storedFor: one.storedFor, name: one.storedAs ?? one.name } : [],
+  );
+}
+
+/**
+ * Sends an agent today's values before a call that needs them. So the agent stores none, and a restarted agent needs no
+ * repair. Returns why the call must not be made. `port` is absent for an older agent.
+ */
+export async function sendSecrets(
+  port: SecretsPort | undefined,
+  seal: SealSecret,
+  target: string,
+  names: readonly StoredSecretName[],
+): Promise<Refusal | null> {
+  if (port === undefined) return refusal('agent-too-old', `The agent of ${target} cannot receive stored secrets.`);
+  let batch: SealedSecret[] = [];
+  for (const [at, one] of names.entries()) {
+    const secret = await seal(one);
+    if (!secret.ok) return secret.refusal;
+    batch.push(secret.value);
+    if (at < names.length - 1 && JSON.stringify(batch).length < BATCH_BYTES) continue;
+    const given = await port.give(target, batch);
+    // The agent then refuses the call itself, and names all that its owner has not granted.
+    if (!given.ok) return given.refusal.code === 'agent-not-granted' ? null : given.refusal;
+    batch = [];
+  }
+  return null;
+}
