@@ -10,7 +10,8 @@ type Crowd = ConstructorParameters<typeof Load>[0];
 
 export interface Written {
   readonly report: LoadReport;
-  /** Of the whole journal, read through the route. */
+  /** The whole journal, read through the route after the last write. */
+  readonly events: readonly JournalEvent[];
   readonly verdict: Verdict;
 }
 
@@ -47,7 +48,7 @@ if (import.meta.main) {
   const written = async (): Promise<Written> => {
     const report = await load.stop();
     const events = (await journal(`http://127.0.0.1:${crowd.port}`)) as JournalEvent[];
-    return { report, verdict: judge(events, report.acked) };
+    return { report, events, verdict: judge(events, report.acked) };
   };
   process.on('disconnect', () => process.exit());
   process.on('message', (question: number | 'stop') => {

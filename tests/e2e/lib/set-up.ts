@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { commitAll, ghostlightRepository, git } from '../../../scripts/lib/ghostlight-source.mjs';
 
 const ALMANAC = fileURLToPath(new URL('../../../examples/almanac/almanac.py', import.meta.url));
-const NODE = `/usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-${process.arch}/bin/node`;
+/** Idunn's own Node on a server. */
+export const NODE = `/usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-${process.arch}/bin/node`;
 
 /** Takes a while to end, as a worker does that finishes its job, and says so. */
 const WORKER = `import signal, time
