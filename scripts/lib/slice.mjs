@@ -19,6 +19,7 @@ export const COVERED_BY = {
   drivers: 'systemd podman containers nomad haproxy nginx hostile secrets copy static shared reboot web',
   host: 'machine agent deploy backup migrations systemd containers everywhere',
   init: 'init your guides',
+  install: 'setup adopt upgrade install init',
   kernel: 'receipts upgrade key fleets shared',
   ladder: 'ladder bundles guard libraries',
   machine: 'machine hub agent',

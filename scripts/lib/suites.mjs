@@ -53,7 +53,7 @@ const ONE_PROCESS = [
 /** Packages whose tests start many of their programs. */
 const BUILT = ['drivers', 'attendant', 'observer'].map((name) => `packages/${name}`);
 /** Both at once. */
-const BUILT_IN_ONE = ['packages/cli', 'packages/daemon'];
+const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
 const INIT = 'packages/cli/src/init';
 const SIMULATOR = 'packages/simulator';

@@ -28,6 +28,7 @@ export {
   POINTER_FILE,
 } from './fleet/locate.ts';
 export { type BoundNeeds, boundNeeds } from './fleet/needs.ts';
+export { OBSERVER } from './fleet/observer-target.ts';
 export { profileNames } from './fleet/profiles.ts';
 export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';

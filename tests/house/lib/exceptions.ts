@@ -9,6 +9,7 @@ const attendant = 'packages/attendant/src';
 const authority = 'packages/authority/src';
 const kernel = 'packages/kernel/src';
 const cli = 'packages/cli/src';
+const install = 'packages/install/src';
 const client = 'packages/client/src';
 const daemon = 'packages/daemon/src';
 const ladder = 'packages/ladder/src';
@@ -107,8 +108,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/copy/copier.ts`, rule: 'write', because: 'answers before it ends itself' },
   { path: `${drivers}/state/adopt/originals.ts`, rule: 'write', because: 'copies the data of a unit that is adopted' },
   { path: `${drivers}/state/adopt/return-stores.ts`, rule: 'write', because: 'gives a unit its data back' },
-  { path: `${cli}/adopt/edge/systemd.ts`, rule: 'write', because: 'keeps an adopted unit from starting' },
-  { path: `${cli}/adopt/edge/record.ts`, rule: 'write', because: 'keeps the record of an adoption' },
+  { path: `${install}/adopt/edge/systemd.ts`, rule: 'write', because: 'keeps an adopted unit from starting' },
+  { path: `${install}/adopt/edge/record.ts`, rule: 'write', because: 'keeps the record of an adoption' },
   { path: `${drivers}/state/backup/archiver.ts`, rule: 'write', because: 'answers before it ends' },
   { path: `${drivers}/state/backup/scratch.ts`, rule: 'write', because: 'makes the directories of backups under way' },
   { path: `${drivers}/state/backup/assemble.ts`, rule: 'write', because: 'makes a backup of fetched stores' },
@@ -180,13 +181,17 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'creates stores for the owner of their root',
   },
   { path: `${cli}/edge/authorized-keys-file.ts`, rule: 'write', because: 'makes the directory of authorized_keys' },
-  { path: `${cli}/edge/daemon-process.ts`, rule: 'write', because: 'opens the log of the daemon that it starts' },
-  { path: `${cli}/edge/daemon-process.ts`, rule: 'environment', because: 'hands its own on to a foreground daemon' },
-  { path: `${cli}/edge/fleet-files.ts`, rule: 'write', because: 'deletes the files of a fleet that has ended' },
+  { path: `${install}/system/daemon-process.ts`, rule: 'write', because: 'opens the log of the daemon that it starts' },
+  {
+    path: `${install}/system/daemon-process.ts`,
+    rule: 'environment',
+    because: 'hands its own on to a foreground daemon',
+  },
+  { path: `${install}/system/fleet-files.ts`, rule: 'write', because: 'deletes the files of a fleet that has ended' },
   { path: `${cli}/edge/relocate.ts`, rule: 'write', because: 'moves the directory of a fleet' },
-  { path: `${cli}/upgrade/versions.ts`, rule: 'write', because: 'keeps the versions of Idunn that a fleet runs' },
-  { path: `${cli}/setup/apply.ts`, rule: 'write', because: 'writes and deletes the files of idunn setup' },
-  { path: `${cli}/upgrade/standing.ts`, rule: 'write', because: 'deletes versions that are no longer needed' },
+  { path: `${install}/upgrade/versions.ts`, rule: 'write', because: 'keeps the versions of Idunn that a fleet runs' },
+  { path: `${install}/setup/apply.ts`, rule: 'write', because: 'writes and deletes the files of idunn setup' },
+  { path: `${install}/upgrade/standing.ts`, rule: 'write', because: 'deletes versions that are no longer needed' },
   { path: `${kernel}/store/sqlite/offline.ts`, rule: 'write', because: 'returns to the copy from before an upgrade' },
   { path: `${daemon}/maintenance/main.ts`, rule: 'environment', because: 'is the program that works beside a daemon' },
   { path: `${daemon}/maintenance/context.ts`, rule: 'write', because: 'makes private directories for its work' },
@@ -204,7 +209,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/environment.ts`, rule: 'timers', because: 'is the timers of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'wall-clock', because: 'is the clock of the command' },
   { path: `${cli}/edge/secret-input.ts`, rule: 'timers', because: 'waits for the rest of a paste' },
-  { path: `${cli}/edge/write-once.ts`, rule: 'write', because: 'writes the files that idunn init proposes' },
+  { path: `${install}/system/write-once.ts`, rule: 'write', because: 'writes the files that idunn init proposes' },
   {
     path: `${client}/transport/pause.ts`,
     rule: 'timers',

@@ -1,4 +1,14 @@
 import type { AdoptionAnswer } from '@idunn/client';
+import type { Adoptions } from '@idunn/install/adopt';
+import {
+  type Adoption,
+  AdoptionSteps,
+  commandOf,
+  drive,
+  dropInOf,
+  ownCommand,
+  surviveHangUp,
+} from '@idunn/install/adopt';
 import type { Context } from '../context.ts';
 import { EXIT } from '../exit.ts';
 import { describeStep } from '../render/adopt.ts';
@@ -6,12 +16,6 @@ import { printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { signsOf, styleOf } from '../render/style.ts';
 import { duration } from '../render/words.ts';
-import { ownCommand, surviveHangUp } from './edge/processes.ts';
-import type { Adoptions } from './edge/record.ts';
-import { dropInOf } from './edge/systemd.ts';
-import { type Adoption, drive } from './phases.ts';
-import { commandOf } from './service.ts';
-import { AdoptionSteps } from './steps.ts';
 
 type Ending = Pick<AdoptionAnswer, 'outcome' | 'downtimeMs' | 'notes' | 'refusal'>;
 

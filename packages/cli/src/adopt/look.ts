@@ -2,15 +2,11 @@ import { existsSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
-import { type Facts } from '@idunn/init';
+import type { Look, Properties, Service, UnitName } from '@idunn/install/adopt';
+import { decline, findData, readService } from '@idunn/install/adopt';
 import type { CommonOptions } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
-import { findData } from './edge/find-data.ts';
-import { readService } from './edge/read-service.ts';
-import type { Data, Properties, Service, UnitName } from './service.ts';
-import type { Named } from './stores.ts';
-import { decline } from './why.ts';
 
 export interface AdoptOptions extends CommonOptions {
   readonly user?: boolean;
@@ -24,18 +20,6 @@ export interface AdoptOptions extends CommonOptions {
   readonly print?: boolean;
   readonly back?: boolean;
   readonly finish?: boolean;
-}
-
-/** All that is known of a running unit. */
-export interface Look {
-  readonly service: Service;
-  readonly data: Data;
-  readonly named: Named;
-  /** The program's directory, and its owner. */
-  readonly directory: string;
-  readonly owner: { readonly uid: number; readonly gid: number };
-  /** A target that exists has its own source, so the unit needs no repository then. */
-  readonly facts: Answer<Facts>;
 }
 
 export async function look(

@@ -2,18 +2,15 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Answer } from '@idunn/client';
 import { type Doubt, isInterpreter } from '@idunn/init';
+import type { Look } from '@idunn/install/adopt';
+import { addressOf, commandOf, decline, proposeFor, proposeStores, unsupported } from '@idunn/install/adopt';
+import { placeInFleet } from '@idunn/install/setup';
 import { writeProposal } from '../commands/init.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
-import { placeInFleet } from '../init/place.ts';
 import type { InitReport } from '../render/init.ts';
 import { setUpFleet } from '../setup/target-users.ts';
-import { addressOf } from './fitness.ts';
-import type { AdoptOptions, Look } from './look.ts';
-import { proposeFor } from './proposal.ts';
-import { commandOf } from './service.ts';
-import { proposeStores } from './stores.ts';
-import { decline, unsupported } from './why.ts';
+import type { AdoptOptions } from './look.ts';
 
 /** Writes recipe and binding for a unit that has no target yet, as `idunn init` does. It does not touch the unit. */
 export async function writeFiles(

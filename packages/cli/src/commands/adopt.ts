@@ -1,21 +1,32 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Answer } from '@idunn/client';
+import type { Look } from '@idunn/install/adopt';
+import {
+  type Adoption,
+  type AdoptionPhase,
+  Adoptions,
+  commandOf,
+  type Declined,
+  decline,
+  dropInOf,
+  failure,
+  isBarred,
+  pause,
+  prepare,
+  show,
+  stampOf,
+  statusOf,
+  takeUp,
+  type UnitName,
+  whyInUse,
+} from '@idunn/install/adopt';
+import { exists } from '@idunn/install/system';
 import { answerOf, carryOut } from '../adopt/carry-out.ts';
-import { stampOf } from '../adopt/edge/processes.ts';
-import { Adoptions } from '../adopt/edge/record.ts';
-import { dropInOf, isBarred, show } from '../adopt/edge/systemd.ts';
-import { type AdoptOptions, type Look, look } from '../adopt/look.ts';
-import { type Adoption, type AdoptionPhase, takeUp } from '../adopt/phases.ts';
-import { prepare } from '../adopt/prepare.ts';
-import { commandOf, type UnitName } from '../adopt/service.ts';
-import { whyInUse } from '../adopt/steps.ts';
-import { pause, statusOf } from '../adopt/transact.ts';
-import { type Declined, decline, failure } from '../adopt/why.ts';
+import { type AdoptOptions, look } from '../adopt/look.ts';
 import { writeFiles } from '../adopt/write-files.ts';
 import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { exists } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { renderFinish, renderNotes, renderPreview, renderWayBack } from '../render/adopt.ts';
 import { renderInit } from '../render/init.ts';

@@ -1,10 +1,10 @@
 // What the commands that are given a bucket share.
 import { resolve } from 'node:path';
 import { type Answer, answered, type OffsiteInitRequest } from '@idunn/client';
+import { decline } from '@idunn/install/system';
 import { type CommonOptions, type Context, openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
-import { decline } from '../upgrade/decline.ts';
 
 export interface CredentialOptions {
   readonly credentialsFile?: string;

@@ -1,12 +1,12 @@
 import type { Version } from '@idunn/client';
+import { becomeDaemon, startForeground } from '@idunn/install/system';
+import { daemonStarter, linked, versionsOf } from '@idunn/install/upgrade';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
-import { becomeDaemon, startForeground } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { differenceNote } from '../upgrade/difference.ts';
-import { daemonStarter, linked, versionsOf } from '../upgrade/versions.ts';
 
 export interface DaemonOptions extends CommonOptions {
   readonly detach?: boolean;

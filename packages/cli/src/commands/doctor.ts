@@ -1,4 +1,5 @@
 import type { Doctor, DoctorCheck } from '@idunn/client';
+import { installedUnit } from '@idunn/install/system';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { note } from '../doctor/check.ts';
 import { diskSpace, keyPermissions, linger, socketPaths } from '../doctor/files.ts';
@@ -7,7 +8,6 @@ import { controlGroups, git, libatomic, nodeVersion, separation } from '../docto
 import { setupChecks } from '../doctor/setup.ts';
 import { stepPrograms } from '../doctor/step-programs.ts';
 import type { Environment } from '../edge/environment.ts';
-import { installedUnit } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { renderDoctor } from '../render/doctor.ts';
 import { printJson, printLines } from '../render/print.ts';

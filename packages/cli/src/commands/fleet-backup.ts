@@ -1,9 +1,8 @@
 import { join, resolve } from 'node:path';
 import { type Answer, answered, checkFleetTrusted, locateFleet } from '@idunn/client';
+import { maintain, makeOwnDirectory } from '@idunn/install/system';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { maintain } from '../edge/maintenance.ts';
-import { makeOwnDirectory } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { renderFleetBackup, renderFleetRestore } from '../render/fleet-backup.ts';
 import { printJson, printLines } from '../render/print.ts';

@@ -1,10 +1,10 @@
 import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
+import { shellQuoted } from '@idunn/install/shell';
 import { type Context } from '../context.ts';
 import type { PreconditionOptions } from '../program/preconditions.ts';
 import { printJson } from '../render/print.ts';
 import { type Reporter, type ReportKind, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
-import { shellQuoted } from '../shell.ts';
 import { followRollout } from './follow-rollout.ts';
 import { unmeasured } from './outcome-line.ts';
 

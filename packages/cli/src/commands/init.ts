@@ -16,18 +16,17 @@ import {
   type Wishes,
   withoutMigrations,
 } from '@idunn/init';
+import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
+import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
-import { sudoCaller } from '../edge/sudo-caller.ts';
-import { exists, makeOwnDirectory, replaceFile, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { admittedIn, decidedIn, differencesOf, targetIn, textAt } from '../init/again.ts';
 import { domainDoubts } from '../init/domains.ts';
 import { ownUserFindings } from '../init/own-user.ts';
-import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { type InitReport, renderDifferences, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
+import { shellLine } from '@idunn/install/shell';
 import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { type FleetRelocation, relocateFleet } from '../edge/relocate.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { shellLine } from '../shell.ts';
 
 /** `idunn --fleet FROM relocate TO`. It can be repeated, also after an interruption. */
 export async function relocate(

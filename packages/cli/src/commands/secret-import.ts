@@ -1,13 +1,13 @@
 import { createReadStream } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Answer, SecretChanges } from '@idunn/client';
+import { ENV_FORMATS } from '@idunn/install/env-file';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { type HiddenPrompt, readUpTo } from '../edge/secret-input.ts';
 import { type EnvImport, type ImportOptions, planImport } from '../env-file/import.ts';
-import { ENV_FORMATS } from '../env-file/names.ts';
 import { printLines } from '../render/print.ts';
 import { nextSteps, renderChanges } from '../render/secrets.ts';
 import { type ChangeOptions, inFleet, invalid, tooLarge, why } from './secret.ts';

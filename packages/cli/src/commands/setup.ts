@@ -1,22 +1,23 @@
-import { type Answer, answered, type Client, createClient, declined, operatorSocket } from '@idunn/client';
+import { type Answer, answered, type Client, createClient, declined, OBSERVER, operatorSocket } from '@idunn/client';
+import type { SetupFacts, SetupPlan } from '@idunn/install/setup';
+import {
+  applyChanges,
+  driverOffers,
+  lookAtSetup,
+  placeSetup,
+  planRemoval,
+  planSetup,
+  type SetupPlace,
+} from '@idunn/install/setup';
+import { shellLine } from '@idunn/install/shell';
+import { sudoCaller, systemdRuns } from '@idunn/install/system';
 import { catalogue } from '@idunn/kernel';
 import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { sudoCaller } from '../edge/sudo-caller.ts';
-import { systemdRuns } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
-import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderChanges, renderKept, renderOffers, withoutPasswords } from '../render/setup.ts';
 import { signsOf, styleOf } from '../render/style.ts';
-import { applyChanges } from '../setup/apply.ts';
-import { lookAtSetup } from '../setup/look.ts';
-import type { SetupFacts, SetupPlan } from '../setup/model.ts';
-import { driverOffers } from '../setup/offers.ts';
-import { placeSetup, type SetupPlace } from '../setup/place.ts';
-import { planSetup } from '../setup/plan.ts';
-import { planRemoval } from '../setup/removal.ts';
-import { shellLine } from '../shell.ts';
 
 export interface SetupOptions extends CommonOptions {
   readonly yes?: boolean;

@@ -12,12 +12,12 @@ import {
   writeStop,
 } from '@idunn/authority';
 import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
+import { OBSERVER } from '@idunn/client';
 import { type Evidence, refusal } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderStop, type StopDocument } from '../render/stop.ts';
 import { styleOf } from '../render/style.ts';

@@ -1,23 +1,29 @@
 import { join } from 'node:path';
 import { type Answer, answered, fleetIdIn, type Upgrade, type Version } from '@idunn/client';
+import { decline, installedUnit, maintain, type Unit } from '@idunn/install/system';
+import {
+  carryOut,
+  checkMove,
+  chooseMove,
+  examine,
+  keepOwn,
+  linked,
+  makeVersions,
+  prune,
+  runPackage,
+  settle,
+  standingOf,
+  upgradeEffects,
+  type VersionMove,
+  versionsOf,
+} from '@idunn/install/upgrade';
 import { holdLock } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { maintain } from '../edge/maintenance.ts';
-import { installedUnit, type Unit } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { beginUpdate } from '../region/update.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderChecked, renderMove, renderUpgrade } from '../render/upgrade.ts';
-import { checkMove } from '../upgrade/check.ts';
-import { chooseMove, type VersionMove } from '../upgrade/choose.ts';
-import { decline } from '../upgrade/decline.ts';
-import { settle, upgradeEffects } from '../upgrade/effects.ts';
-import { runPackage } from '../upgrade/package.ts';
-import { examine } from '../upgrade/processes.ts';
-import { prune, standingOf } from '../upgrade/standing.ts';
-import { carryOut } from '../upgrade/steps.ts';
-import { keepOwn, linked, makeVersions, versionsOf } from '../upgrade/versions.ts';
 import { confirmName } from './confirm.ts';
 
 export interface UpgradeOptions extends CommonOptions {

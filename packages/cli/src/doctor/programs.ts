@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { access, constants, readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { DoctorCheck } from '@idunn/client';
-import type { Unit } from '../edge/unit.ts';
+import type { Unit } from '@idunn/install/system';
 import { bad, good, note, unknown, why } from './check.ts';
 
 const run = promisify(execFile);

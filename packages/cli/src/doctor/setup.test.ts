@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SetupFacts } from '../setup/model.ts';
-import { planSetup } from '../setup/plan.ts';
-import { FakeServer, needs } from '../testing/machine.ts';
+import type { SetupFacts } from '@idunn/install/setup';
+import { planSetup } from '@idunn/install/setup';
+import { FakeServer, needs } from '@idunn/install/testing';
 import { judgeSetup } from './setup.ts';
 
 function setUp(root: boolean): SetupFacts {

@@ -1,12 +1,16 @@
 import type { DoctorCheck } from '@idunn/client';
+import {
+  forbiddenPort,
+  lookAtSetup,
+  PORTS,
+  placeSetup,
+  type SetupFacts,
+  stampOf,
+  unitText,
+  wantedAccounts,
+} from '@idunn/install/setup';
+import { installedUnit, journalctl, systemctl, systemdRuns } from '@idunn/install/system';
 import type { Context } from '../context.ts';
-import { installedUnit, journalctl, systemctl, systemdRuns } from '../edge/unit.ts';
-import { wantedAccounts } from '../setup/accounts.ts';
-import { lookAtSetup } from '../setup/look.ts';
-import { PORTS, type SetupFacts } from '../setup/model.ts';
-import { placeSetup } from '../setup/place.ts';
-import { forbiddenPort } from '../setup/plan.ts';
-import { stampOf, unitText } from '../setup/unit-text.ts';
 import { bad, good, note, unknown } from './check.ts';
 
 const SETUP = 'Run idunn setup.';

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { exists } from '@idunn/install/system';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
-import { exists } from './write-once.ts';
 
 /** What an owner may have put there before the first write, and what a write that was cut off has left. */
 const EXPECTED = /^(?:agent\.toml|native|builds)$/;

@@ -1,7 +1,7 @@
 import { mkdir, readFile, realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { exists } from '@idunn/install/system';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
-import { exists } from './write-once.ts';
 
 /** A file that is not there lists no key. */
 export const readAuthorizedKeys = async (file: string): Promise<string> =>

@@ -1,10 +1,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { exists, installedUnit, journalctl, systemctl } from '@idunn/install/system';
+import { pendingIn, versionsOf } from '@idunn/install/upgrade';
 import type { Context } from '../context.ts';
-import { pendingIn } from '../upgrade/standing.ts';
-import { versionsOf } from '../upgrade/versions.ts';
-import { installedUnit, journalctl, systemctl } from './unit.ts';
-import { exists } from './write-once.ts';
 
 const THEN = 'then run this command again.';
 

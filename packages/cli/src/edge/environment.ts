@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { homedir } from 'node:os';
 import { createInterface } from 'node:readline/promises';
+import type { Environment as InstallEnvironment } from '@idunn/install/system';
 import { ownUser } from '@idunn/kernel';
 import type { HiddenPrompt } from './secret-input.ts';
 
@@ -13,31 +14,17 @@ export interface TextOutput {
 }
 
 /** Everything that the command touches besides files and the daemon. Tests bring their own. */
-export interface Environment {
+export interface Environment extends InstallEnvironment {
   /** The words after the program's name. */
   readonly argv: readonly string[];
-  readonly directory: string;
-  readonly home: string;
-  /** Who runs the command. */
-  readonly user: { readonly name: string; readonly uid: number };
-  /** Whether we run as root, which has default directories of its own. */
-  readonly root: boolean;
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
-  variable(name: string): string | undefined;
   readonly out: TextOutput;
   readonly err: TextOutput;
-  nowMs(): number;
   /** Calls `fire` again and again until the returned function is called. */
   every(intervalMs: number, fire: () => void): () => void;
-  /** Calls `fire` once after `delayMs` unless the returned function is called first. */
-  after(delayMs: number, fire: () => void): () => void;
-  /** Calls `fire` when the person interrupts (Ctrl-C) or the program is asked to end. */
-  onInterrupt(fire: () => void): () => void;
   /** Ends the program as an interrupt does that nobody listens to. */
   endInterrupted(): void;
-  /** An id that nobody has used; later ones are greater as text, which keeps the newest receipts. */
-  freshId(prefix: string): string;
   /** Asks a person; `null` when there is nobody to ask. */
   ask(question: string): Promise<string | null>;
   /** Standard input, up to just past the limit; a terminal is asked without echo. `null`: the person gave up. */

@@ -3,8 +3,8 @@ import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { type Answer, answered } from '@idunn/client';
+import { decline } from '@idunn/install/system';
 import { removeTree } from '@idunn/kernel/ownership';
-import { decline } from '../upgrade/decline.ts';
 
 const git = async (...words: readonly string[]): Promise<string> => (await promisify(execFile)('git', words)).stdout;
 

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readToml } from '@idunn/client';
+import { exists } from '@idunn/install/system';
 import { isTargetName } from '../program/arguments.ts';
-import { exists } from './write-once.ts';
 
 const RECIPES = 'deployment/idunn';
 /** As deep as `services/shop/apps/web`. */

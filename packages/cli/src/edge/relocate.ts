@@ -1,11 +1,10 @@
 import { lstat, readdir, readFile, readlink, realpath, symlink, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Answer, answered, checkFleetTrusted, FLEET_FILE } from '@idunn/client';
+import { LONGEST_RUNTIME_BYTES } from '@idunn/install/setup';
+import { decline, exists } from '@idunn/install/system';
 import { replaceFile, syncToDisk } from '@idunn/kernel';
 import { libc, PathTrust, pin } from '@idunn/kernel/ownership';
-import { LONGEST_RUNTIME_BYTES } from '../init/place.ts';
-import { decline } from '../upgrade/decline.ts';
-import { exists } from './write-once.ts';
 
 const [AT_FDCWD, RENAME_EXCHANGE] = [-100, 2];
 

@@ -1,9 +1,7 @@
 import type { Answer } from '@idunn/client';
+import { controlUnit, installedUnit, startDetached } from '@idunn/install/system';
+import { daemonStarter, startThrough } from '@idunn/install/upgrade';
 import type { Context } from '../context.ts';
-import { startThrough } from '../upgrade/run-command.ts';
-import { daemonStarter } from '../upgrade/versions.ts';
-import { startDetached } from './daemon-process.ts';
-import { controlUnit, installedUnit } from './unit.ts';
 
 /** Starts the daemon in the background, through systemd where the fleet has a unit. Answers when it serves. */
 export async function startDaemon(context: Context): Promise<Answer<unknown>> {

@@ -1,6 +1,5 @@
+import { ENV_FORMATS, type EnvEntry, type EnvFault, type EnvFormat, parseEnvFile } from '@idunn/install/env-file';
 import { SECRET_NAME } from '@idunn/kernel/text';
-import { ENV_FORMATS, type EnvFormat } from './names.ts';
-import { type EnvEntry, type EnvFault, parseEnvFile } from './parse.ts';
 
 const LINES_SHOWN = 10;
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;

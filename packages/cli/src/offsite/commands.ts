@@ -1,9 +1,9 @@
 import { join, resolve } from 'node:path';
 import type { Answer, Offsite } from '@idunn/client';
+import { maintain } from '@idunn/install/system';
 import { type CredentialOptions, credentialsOf, withDaemon } from '../commands/bucket-access.ts';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { maintain } from '../edge/maintenance.ts';
 import { reasonIn } from '../region/members.ts';
 import { renderFetched, renderInit, renderOffsite, renderUploaded } from '../render/offsite.ts';
 import { checkKeyPlace, makeKeyFile, readKeyFile } from './key-file.ts';

@@ -2,10 +2,10 @@
 import { readFile, realpath, writeFile } from 'node:fs/promises';
 import { dirname, sep } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
+import { decline } from '@idunn/install/system';
 import { decodeText, syncToDisk } from '@idunn/kernel';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { shellLine } from '../shell.ts';
-import { decline } from '../upgrade/decline.ts';
 
 export interface AgeKeys {
   readonly keys: readonly string[];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { type Answer, declined, FLEET_FILE } from '@idunn/client';
+import { placeInFleet } from '@idunn/install/setup';
+import { writeOnce } from '@idunn/install/system';
 import { type CommonOptions, type Context, openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
-import { writeOnce } from '../edge/write-once.ts';
-import { placeInFleet } from '../init/place.ts';
 import { printLines } from '../render/print.ts';
 
 /** The context of `idunn open`. On this machine it makes a user's first fleet, and starts a daemon that is missing. */

@@ -1,8 +1,8 @@
+import { ENV_FORMATS } from '@idunn/install/env-file';
 import { SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
 import { type Command, Option } from 'commander';
 import type * as Commands from '../commands/secret.ts';
 import type { Environment } from '../edge/environment.ts';
-import { ENV_FORMATS } from '../env-file/names.ts';
 import { targetName } from './arguments.ts';
 import { type Finish, reason, withTransactionOptions } from './options.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
+import { shellLine } from '@idunn/install/shell';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { shellLine } from '../shell.ts';
 import type { Restriction } from './permit.ts';
 
 export interface SshPublicKey {

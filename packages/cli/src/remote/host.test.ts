@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { shellLine } from '../shell.ts';
+import { shellLine } from '@idunn/install/shell';
 import { destinationOf, hostOf } from './host.ts';
 
 test('a host becomes the arguments of ssh, and leaves to its configuration what it does not name', () => {

@@ -1,6 +1,6 @@
 import type { RefusalAnswer } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
 import { catalogue } from '@idunn/kernel';
-import { shellLine } from '../shell.ts';
 import { destinationOf, type SshHost } from './host.ts';
 
 /** Commands that need only the daemon's API, or a person's own files. Whatever is not listed is refused. */

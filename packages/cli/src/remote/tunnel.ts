@@ -1,8 +1,8 @@
 import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { type Answer, answered, type DaemonTunnel, type Located, type RefusalAnswer } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
 import type { Environment } from '../edge/environment.ts';
-import { shellLine } from '../shell.ts';
 import { remoteRefusal } from './no-greeting.ts';
 import { type Bridged, dial, type SshDestination } from './ssh.ts';
 

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import type { Adoption, Step } from '../adopt/phases.ts';
-import type { Prepared } from '../adopt/prepare.ts';
+import type { Adoption, Prepared, Step } from '@idunn/install/adopt';
 import { type Style, signsOf } from './style.ts';
 import { bytes, duration, short } from './words.ts';
 

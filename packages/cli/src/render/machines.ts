@@ -1,5 +1,5 @@
 import type { MachineAnswer, MachineInvitation, MachineList, MachineRemoval, TargetStatus } from '@idunn/client';
-import { shellLine } from '../shell.ts';
+import { shellLine } from '@idunn/install/shell';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';

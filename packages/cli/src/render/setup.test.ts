@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { environmentText } from '../setup/unit-text.ts';
+import { environmentText } from '@idunn/install/setup';
 import { withoutPasswords } from './setup.ts';
 
 test('a plan shows no password of a proxy', () => {

@@ -1,7 +1,7 @@
-import { systemctl, type Unit } from '../edge/unit.ts';
-import type { SetupAction, SetupPlan } from '../setup/model.ts';
-import type { DriverOffer } from '../setup/offers.ts';
-import { shellLine } from '../shell.ts';
+import type { DriverOffer, SetupAction, SetupPlan } from '@idunn/install/setup';
+import { commandLine } from '@idunn/install/setup';
+import { shellLine } from '@idunn/install/shell';
+import { systemctl, type Unit } from '@idunn/install/system';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
@@ -59,6 +59,3 @@ function linesOf(action: SetupAction, unit: Unit, texts: boolean): string[] {
       return [];
   }
 }
-
-export const commandLine = ({ argv, root, input }: Extract<SetupAction, { kind: 'run' }>): string =>
-  `${input === undefined ? '' : `echo ${input.trim()} | `}${root === true ? 'sudo ' : ''}${argv.join(' ')}`;

@@ -1,5 +1,5 @@
 import type { Status, TargetStatus } from '@idunn/client';
-import { OBSERVER } from '../observer-target.ts';
+import { OBSERVER } from '@idunn/client';
 import { printable } from './print.ts';
 import { isWindowWait } from './rollout.ts';
 import { shortCommit } from './stage-outcome.ts';

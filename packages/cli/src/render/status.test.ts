@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Status, TargetHealth, TargetStatus } from '@idunn/client';
-import { reasonToLeave } from '../adopt/service.ts';
+import { reasonToLeave } from '@idunn/install/adopt';
 import { renderStatus, renderTarget } from './status.ts';
 import { healthMark, styleOf } from './style.ts';
 

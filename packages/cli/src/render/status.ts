@@ -1,6 +1,6 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
-import { isReasonToLeave } from '../adopt/service.ts';
-import { OBSERVER } from '../observer-target.ts';
+import { OBSERVER } from '@idunn/client';
+import { isReasonToLeave } from '@idunn/install/adopt';
 import { renderBatch } from './batch.ts';
 import { dependencyLine } from './graph.ts';
 import { hasFailed, jobLine } from './jobs.ts';

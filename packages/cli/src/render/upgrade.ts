@@ -1,7 +1,6 @@
 import type { Upgrade } from '@idunn/client';
-import type { MoveCheck } from '../upgrade/check.ts';
-import { nameOf, type VersionMove } from '../upgrade/choose.ts';
-import type { KeptVersion } from '../upgrade/versions.ts';
+import type { KeptVersion, MoveCheck } from '@idunn/install/upgrade';
+import { nameOf, type VersionMove } from '@idunn/install/upgrade';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 

@@ -1,5 +1,5 @@
 import type { VariableChanges, VariableList, VariableSetting } from '@idunn/client';
-import { shellLine } from '../shell.ts';
+import { shellLine } from '@idunn/install/shell';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 

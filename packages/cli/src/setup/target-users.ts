@@ -1,12 +1,21 @@
 import { type Answer, answered, boundNeeds, fleetIdIn } from '@idunn/client';
+import {
+  accountsOf,
+  applyChanges,
+  createAccount,
+  existingAccounts,
+  NOTHING_MADE,
+  namesFor,
+  readRecord,
+  recordFileOf,
+  type SetupContext,
+  withAccounts,
+  writeRecord,
+} from '@idunn/install/setup';
+import { installedUnit, unitOf } from '@idunn/install/system';
 import { holdLock, type LockAttempt } from '@idunn/kernel';
 import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { installedUnit, unitOf } from '../edge/unit.ts';
-import { accountsOf, createAccount, namesFor, withAccounts } from './accounts.ts';
-import { applyChanges, type SetupContext } from './apply.ts';
-import { existingAccounts, readRecord, recordFileOf } from './look.ts';
-import { NOTHING_MADE, writeRecord } from './model.ts';
 
 const USERS_LOCK = '/run/idunn-users.lock';
 const LOCK_ATTEMPTS = 1_000;

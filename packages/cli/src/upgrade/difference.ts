@@ -1,10 +1,8 @@
 import type { DoctorCheck, Status } from '@idunn/client';
+import { nameOf, pendingIn, versionsOf } from '@idunn/install/upgrade';
 import { ownInstallation } from '@idunn/kernel/helper';
 import type { Context } from '../context.ts';
 import { good, note } from '../doctor/check.ts';
-import { nameOf } from './choose.ts';
-import { pendingIn } from './standing.ts';
-import { versionsOf } from './versions.ts';
 
 const ALIGN = 'idunn upgrade moves the fleet to this command’s version; npm install --global changes the command.';
 

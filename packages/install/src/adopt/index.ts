@@ -1,0 +1,14 @@
+export { findData } from './edge/find-data.ts';
+export { ownCommand, stampOf, surviveHangUp } from './edge/processes.ts';
+export { readService } from './edge/read-service.ts';
+export { Adoptions } from './edge/record.ts';
+export { dropInOf, isBarred, show } from './edge/systemd.ts';
+export { addressOf } from './fitness.ts';
+export { type Adoption, type AdoptionPhase, drive, type Step, takeUp } from './phases.ts';
+export { type Look, type Prepared, prepare } from './prepare.ts';
+export { proposeFor } from './proposal.ts';
+export { commandOf, isReasonToLeave, type Properties, reasonToLeave, type Service, type UnitName } from './service.ts';
+export { AdoptionSteps, whyInUse } from './steps.ts';
+export { proposeStores } from './stores.ts';
+export { pause, statusOf } from './transact.ts';
+export { type Declined, decline, failure, unsupported } from './why.ts';

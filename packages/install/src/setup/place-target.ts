@@ -1,0 +1,92 @@
+import { createHash } from 'node:crypto';
+import { basename, dirname, join, resolve } from 'node:path';
+import {
+  type Answer,
+  answered,
+  checkFleetTrusted,
+  declined,
+  FLEET_FILE,
+  fleetDirectories,
+  locateFleet,
+} from '@idunn/client';
+import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/init';
+import type { Environment } from '../system/context.ts';
+import { exists } from '../system/write-once.ts';
+
+/** The fleet that a target is added to, and what it gets there. */
+export interface FleetPlacement {
+  readonly directory: string;
+  /** fleet.toml of a fleet that is made now; `null` for one that is there. */
+  readonly text: string | null;
+  /** What `--fleet` must say in the next commands; `null` where the fleet is found without it. */
+  readonly flag: string | null;
+  readonly stateRoot: string;
+  /** The directories that a service's user must reach. */
+  readonly served: readonly string[];
+  readonly port: number;
+}
+
+/** A Unix socket's path has 107 bytes; the longest below the runtime directory takes 36 of them. */
+export const LONGEST_RUNTIME_BYTES = 71;
+
+/** Finds the fleet as every command does; one that `--fleet` names and that is not there is made. */
+export async function placeInFleet(
+  environment: Environment,
+  options: { readonly fleet?: string; readonly port?: number },
+  target: string,
+): Promise<Answer<FleetPlacement>> {
+  const { directory: from, home, root } = environment;
+  const variable = (name: string): string | undefined => environment.variable(name);
+  const named = options.fleet === undefined ? null : resolve(from, options.fleet);
+  const fresh = named !== null && !(await exists(join(named, FLEET_FILE)));
+  let directory = named;
+  if (directory === null || !fresh) {
+    const located = await locateFleet({
+      option: options.fleet,
+      directory: from,
+      home,
+      variable,
+    });
+    if (!located.ok) {
+      const { code, reason } = located.refusal;
+      if (code === 'fleet-untrusted') return located;
+      return declined(
+        code,
+        reason,
+        'On a server, run idunn setup first. Elsewhere run idunn init --fleet DIRECTORY: a fleet is made there.',
+      );
+    }
+    directory = located.value.directory;
+  }
+  const trusted = await checkFleetTrusted(directory);
+  if (!trusted.ok) return trusted;
+  const port = options.port ?? (await freePort(join(directory, 'bindings')));
+  // Services of a root daemon run as other users, who cannot reach a fleet below /root.
+  const isClosed = environment.root && (await closedDirectory(directory)) !== null;
+  const open = isClosed ? `/var/lib/idunn-${shortDigest(directory)}` : null;
+  const runtime = open === null ? runtimeOf(directory, environment.user.uid) : join(open, 'run');
+  const existing = fresh ? null : await fleetDirectories(directory, { root, home, variable });
+  return answered({
+    directory,
+    text: fresh ? fleetText(idOf(directory), runtime, open === null ? undefined : join(open, 'releases')) : null,
+    served: existing?.ok === true ? [dirname(existing.value.runtime), dirname(existing.value.releases)] : [],
+    flag: options.fleet === undefined ? null : directory,
+    stateRoot: stateRootOf(open ?? directory, target),
+    port,
+  });
+}
+
+export function idOf(directory: string): string {
+  const name = basename(directory)
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replaceAll(/^-+|-+$/g, '');
+  return name === '' || name.length > 63 ? 'home' : name;
+}
+
+function runtimeOf(directory: string, uid: number): string {
+  if (Buffer.byteLength(join(directory, 'run')) <= LONGEST_RUNTIME_BYTES) return 'run';
+  return `/tmp/idunn-${uid}-${shortDigest(directory)}`;
+}
+
+const shortDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);

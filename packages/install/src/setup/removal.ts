@@ -1,0 +1,100 @@
+import { systemctl } from '../system/unit.ts';
+import {
+  environmentFile,
+  NOTHING_MADE,
+  OWN_ACCOUNTS,
+  PORTS,
+  type SetupAccount,
+  type SetupAction,
+  type SetupChange,
+  type SetupFacts,
+  type SetupPlan,
+  type SetupRecord,
+  writeRecord,
+} from './model.ts';
+import { isForeign } from './plan.ts';
+
+/** Undoes what the record names. What services or their state still need stays, and stays in the record. */
+export function planRemoval(facts: SetupFacts): SetupPlan {
+  // The record of this id is then the other fleet's.
+  if (isForeign(facts)) return { changes: [], kept: [] };
+  const { fleet, daemon, state, user, record } = facts;
+  const ends = facts.written !== null && daemon?.idle === true && daemon.pid === state?.pid;
+  const running = facts.scopeActive && !ends;
+  const changes: SetupChange[] = [];
+  const kept: { what: string; because: string }[] = [];
+  const add = (what: string, ...actions: SetupAction[]): void => void changes.push({ what, actions });
+  if (ends) add('end the daemon and its helpers, since no target runs', { kind: 'end-fleet' });
+  changes.push(...removeUnit(facts));
+  if (running) {
+    kept.push({ what: 'running services', because: 'idunn daemon --detach watches them, idunn fleet down ends them' });
+  }
+  if (fleet.text === null) {
+    kept.push({ what: 'the fleet’s files and every state', because: 'only idunn fleet remove deletes records' });
+  }
+  if (record === null) return { changes, kept };
+
+  const environment = environmentFile(fleet.directory);
+  if (record.environment && facts.paths.has(environment)) {
+    add('delete the daemon’s environment', { kind: 'delete', path: environment });
+  }
+  const accounts = record.accounts.filter(({ name }) => facts.accounts.has(name));
+  const needed = new Map(accounts.map((account) => [account.name, needOf(account, facts, running)]));
+  // An alternate user goes before the user whose group it has.
+  for (const { name } of accounts.toReversed()) {
+    const because = needed.get(name) ?? null;
+    if (because === null) add(`delete the user ${name}`, { kind: 'run', argv: ['userdel', name] });
+    else kept.push({ what: `the user ${name}`, because });
+  }
+  const shared = running ? 'services still run' : facts.otherFleets ? 'another fleet is set up' : null;
+  const [ports, linger] = [record.lowestPortBefore, record.linger && facts.lingers];
+  if (ports !== null && shared !== null) kept.push({ what: PORTS.file, because: shared });
+  else if (ports !== null) {
+    add(
+      `let only root listen on ports below ${ports}`,
+      { kind: 'run', root: true, argv: ['rm', '--force', PORTS.file] },
+      { kind: 'run', root: true, argv: ['sysctl', '--write', `${PORTS.key}=${ports}`] },
+    );
+  }
+  if (linger && shared !== null) kept.push({ what: `linger of ${user.name}`, because: shared });
+  else if (linger) {
+    const argv = ['loginctl', '--no-ask-password', 'disable-linger', user.name] as const;
+    add(`end the units of ${user.name} at log-out`, { kind: 'run', root: true, argv });
+  }
+  const left: SetupRecord = {
+    ...NOTHING_MADE,
+    accounts: accounts.filter(({ name }) => needed.get(name) !== null),
+    ...(shared === null ? {} : { linger, lowestPortBefore: ports }),
+  };
+  if (JSON.stringify(left) === JSON.stringify(NOTHING_MADE)) {
+    add('delete the record of the setup', { kind: 'delete', path: facts.recordFile });
+  } else if (JSON.stringify(left) !== JSON.stringify(record)) {
+    add('record what stays, for the next setup --remove', writeRecord(facts.recordFile, left));
+  }
+  return { changes, kept };
+}
+
+/** The file goes after the stop and the link, so that a removal that was cut short finds the unit again. */
+export function removeUnit({ unit, written, state }: Pick<SetupFacts, 'unit' | 'written' | 'state'>): SetupChange[] {
+  const reload = { kind: 'run', argv: systemctl(unit, 'daemon-reload') } as const;
+  if (written === null) {
+    return state?.stale === true ? [{ what: `have systemd forget ${unit.name}`, actions: [reload] }] : [];
+  }
+  const file = { kind: 'delete', path: unit.file } as const;
+  const actions: SetupAction[] =
+    state === null
+      ? [{ kind: 'delete', path: unit.file.replace(/[^/]+$/, 'default.target.wants/$&') }, file]
+      : [{ kind: 'unit', verb: 'stop' }, { kind: 'run', argv: systemctl(unit, 'disable', unit.name) }, file, reload];
+  return [{ what: `stop the daemon, and delete the unit ${unit.name}`, actions }];
+}
+
+/** The next account that is created gets a deleted one's number, and with it the files. */
+function needOf({ name, state }: SetupAccount, facts: SetupFacts, running: boolean): string | null {
+  const bound = facts.bindings.find(({ users }) => users.includes(name));
+  if (bound !== undefined) return `the binding of ${bound.target} names it`;
+  if (state !== null && facts.paths.has(state)) return `it has files in ${state}`;
+  if (running) return 'services still run';
+  if (!OWN_ACCOUNTS.includes(name)) return null;
+  if (facts.otherFleets) return 'another fleet is set up';
+  return facts.bindings.length === 0 ? null : 'the fleet has targets';
+}

@@ -1,0 +1,84 @@
+import { FLEET_ENDED_STATUS } from '@idunn/client';
+import { digestJson } from '@idunn/kernel';
+import { fleetLine } from '../system/unit.ts';
+import { environmentFile, type SetupFacts } from './model.ts';
+
+/** The variable by which a running daemon shows which text of the unit it was started from. */
+export const STAMP = 'IDUNN_UNIT_STAMP';
+
+type UnitFacts = Pick<SetupFacts, 'fleet' | 'command' | 'unit' | 'stateDirectory'>;
+
+export const stampOf = (facts: UnitFacts): string => digestJson(serviceLines(facts)).slice(-12);
+
+export function unitText(facts: UnitFacts): string {
+  const { fleet, unit } = facts;
+  const system = unit.manager === 'system';
+  return [
+    `# Written by idunn setup. Make your own changes with: systemctl ${system ? '' : '--user '}edit ${unit.name}`,
+    '[Unit]',
+    `Description=Idunn, fleet ${fleet.id}`,
+    fleetLine(fleet.directory),
+    ...(system ? ['Wants=network-online.target', 'After=network-online.target remote-fs.target'] : []),
+    // Before its disk is mounted the daemon would begin new records, and bring nothing back.
+    ...(system ? [`RequiresMountsFor=${quoted(facts.stateDirectory)}`] : []),
+    'StartLimitIntervalSec=0',
+    '',
+    '[Service]',
+    `Environment=${STAMP}=${stampOf(facts)}`,
+    ...serviceLines(facts),
+    '',
+    '[Install]',
+    `WantedBy=${system ? 'multi-user' : 'default'}.target`,
+    '',
+  ].join('\n');
+}
+
+function serviceLines({ fleet, command, unit }: UnitFacts): string[] {
+  const system = unit.manager === 'system';
+  return [
+    `ExecStart=${quoted(command)} --fleet ${quoted(fleet.directory).replaceAll('$', '$$$$')} daemon --systemd`,
+    `EnvironmentFile=-${literal(environmentFile(fleet.directory))}`,
+    'SyslogIdentifier=idunn',
+    'Type=notify',
+    // The daemon's child tells systemd, and only root's may speak in its parent's name.
+    `NotifyAccess=${system ? 'main' : 'all'}`,
+    'TimeoutStartSec=10min',
+    'Restart=always',
+    'RestartSec=1',
+    '# The exit status after idunn fleet down.',
+    `SuccessExitStatus=${FLEET_ENDED_STATUS}`,
+    `RestartPreventExitStatus=${FLEET_ENDED_STATUS}`,
+    '# Services and the router outlive the daemon.',
+    'KillMode=process',
+    'Delegate=yes',
+    'TasksMax=infinity',
+    '# Every service and build step inherits these. Add no mount namespace, such as PrivateTmp or ProtectSystem.',
+    'UMask=0022',
+    'NoNewPrivileges=yes',
+    'LockPersonality=yes',
+    'RestrictRealtime=yes',
+    'SystemCallFilter=~@clock @cpu-emulation @module @obsolete @raw-io @reboot @swap',
+    'SystemCallErrorNumber=EPERM',
+    ...(system
+      ? [
+          'CapabilityBoundingSet=~CAP_SYS_MODULE CAP_SYS_BOOT CAP_SYS_TIME CAP_SYS_RAWIO CAP_SYS_PACCT CAP_SYSLOG',
+          'CapabilityBoundingSet=~CAP_MAC_ADMIN CAP_MAC_OVERRIDE CAP_AUDIT_CONTROL CAP_WAKE_ALARM',
+        ]
+      : []),
+  ];
+}
+
+/** systemd reads `%` as a specifier. */
+const literal = (text: string): string => text.replaceAll('%', '%%');
+
+const quoted = (word: string): string => `"${literal(word)}"`;
+
+/** systemd starts no program whose path has one of these, and reads the path of an environment file as a pattern. */
+export const fitsUnit = (path: string): boolean => !/[\p{Cc}"'\\*?[]/u.test(path);
+
+export const environmentText = (variables: Readonly<Record<string, string>>): string =>
+  [
+    '# The environment of the daemon under systemd. A change takes effect at its next start.',
+    ...Object.entries(variables).map(([name, value]) => `${name}="${value.replaceAll(/["\\$`]/g, '\\$&')}"`),
+    '',
+  ].join('\n');

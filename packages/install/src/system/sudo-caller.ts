@@ -1,0 +1,14 @@
+import type { Environment } from './context.ts';
+
+export interface SudoCaller {
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/** The ordinary user who ran this command through sudo; `null` if nobody did. */
+export function sudoCaller(environment: Environment): SudoCaller | null {
+  const [name = '', uid = '', gid = ''] = ['USER', 'UID', 'GID'].map((part) => environment.variable(`SUDO_${part}`));
+  const isNamed = name !== '' && /^[1-9]\d*$/.test(uid) && /^\d+$/.test(gid);
+  return environment.root && isNamed ? { name, uid: Number(uid), gid: Number(gid) } : null;
+}

@@ -1,0 +1,93 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Answer, answered, type FleetCheck, REVOCATIONS, type RefusalAnswer } from '@idunn/client';
+import { short } from '@idunn/client/words';
+import type { Context } from '../system/context.ts';
+import { decline } from '../system/decline.ts';
+import { maintain } from '../system/maintenance.ts';
+import { nameOf, type VersionMove } from './choose.ts';
+import { refusalIn, runCommand } from './run-command.ts';
+import { commandOf, type KeptVersion } from './versions.ts';
+
+const unfit = (version: KeptVersion, reason: string, detail?: RefusalAnswer['detail']): Answer<never> =>
+  decline('version-unfit', `${nameOf(version)} ${reason}`, detail === undefined ? {} : { detail });
+
+/**
+ * Runs a version from where it is kept, and has it read the fleet's files and a copy of the records. `null`: it runs,
+ * and is too old to be asked more.
+ */
+export async function askVersion(
+  { located }: Context,
+  versions: string,
+  version: KeptVersion,
+): Promise<Answer<FleetCheck | null>> {
+  const words = version.unnamed === true ? ['--version'] : ['__check-fleet', '--json'];
+  const ran = await runCommand(commandOf(versions, version.build), ['--fleet', located.directory, ...words]);
+  const why = refusalIn(ran);
+  if (why !== null) return unfit(version, `cannot read the fleet: ${why.reason}`, why.detail);
+  if (!ran.ok) return unfit(version, 'does not run here.', { lastOutput: ran.lastOutput });
+  return answered(version.unnamed === true ? null : (JSON.parse(ran.out) as FleetCheck));
+}
+
+export interface MoveCheck {
+  readonly check: FleetCheck | null;
+  /** What the history has beyond the copy that must come back; `null` if the records stay. */
+  readonly lost: readonly string[] | null;
+}
+
+/** A full disk may have kept a revocation from being copied, so the copies count only without a daemon. */
+async function revokedBuilds({ client, directories }: Context): Promise<readonly string[]> {
+  const lives = await client.lives();
+  if (lives.ok) return lives.value.builds.flatMap(({ state, build }) => (state === 'revoked' ? short(build) : []));
+  const names = await readdir(join(directories.releases, REVOCATIONS)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? [] : Promise.reject(error),
+  );
+  return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
+}
+
+/** Everything that can refuse a move, before anything is stopped. */
+export async function checkMove(
+  context: Context,
+  versions: string,
+  { to, back }: VersionMove,
+): Promise<Answer<MoveCheck>> {
+  const asked = await askVersion(context, versions, to);
+  if (!asked.ok) return asked;
+  const check = asked.value;
+  // A binding that is faulty today does not hold up an upgrade.
+  const now = await context.client.fleet();
+  const files = (check?.faulty ?? [])
+    .filter(({ file }) => now.ok && !now.value.faults.some((fault) => fault.file === file))
+    .map(({ file, line, message }) => `${file}:${line}: ${message}`);
+  if (files.length > 0) return unfit(to, 'finds faults in files that the daemon accepts.', { files });
+  const revoked = check?.knowsRevocations === true ? [] : await revokedBuilds(context);
+  if (revoked.length > 0) {
+    const remedy = 'Stay on this version. To accept that these builds may run again, admit them: idunn release admit';
+    return decline('no-way-back', `${nameOf(to)} would ignore that these are revoked: ${revoked.join(', ')}.`, {
+      remedy,
+    });
+  }
+  const own = check?.elsewhere === undefined ? await maintain(context.located.directory, 'check', null) : null;
+  const elsewhere = own?.ok === true ? (own.value.elsewhere ?? []) : [];
+  if (elsewhere.length > 0) {
+    const remedy = 'Stay on this version. Or end each with idunn remove, which keeps its state.';
+    const reason = `${nameOf(to)} knows no other machines, and would look here for: ${elsewhere.join(', ')}.`;
+    return decline('no-way-back', reason, { remedy });
+  }
+  if (check?.unreadable === null) return answered({ check, lost: null });
+  if (!back)
+    return check === null ? answered({ check, lost: null }) : unfit(to, `cannot read the records: ${check.unreadable}`);
+  const lost = await maintain(context.located.directory, 'recordedSince', { build: to.build });
+  if (!lost.ok) return lost;
+  const started = check === null ? (lost.value ?? []).filter((line) => / (?:continuity|target)\./.test(line)) : [];
+  if (started.length > 0) {
+    const targets = [...new Set(started.map((line) => line.split(' ')[0]))].join(', ');
+    const remedy = 'Stay on this version, or name a later package with idunn upgrade.';
+    return decline('no-way-back', `${nameOf(to)} cannot take over what was started since: ${targets}.`, { remedy });
+  }
+  if (lost.value !== null || check === null) return answered({ check, lost: lost.value });
+  return decline(
+    'no-way-back',
+    `${nameOf(to)} cannot read the records, and their copy from before the upgrade is gone.`,
+  );
+}

@@ -1,0 +1,52 @@
+import { type Answer, answered, type IdunnVersion } from '@idunn/client';
+import { decline } from '../system/decline.ts';
+import type { Intent } from './steps.ts';
+import type { KeptVersion } from './versions.ts';
+
+/** What is on the machine when an upgrade is asked for. */
+export interface Standing {
+  /** What a command that was killed has left. */
+  readonly pending: Intent | null;
+  /** Of the daemon that runs, else of `current`. */
+  readonly from: IdunnVersion | null;
+  /** Whether a daemon answers. */
+  readonly answers: boolean;
+  readonly fallback: KeptVersion | null;
+  readonly previous: KeptVersion | null;
+}
+
+export type Wish =
+  | { readonly kind: 'back' }
+  /** `named`: its package was named, so it may be an older one. */
+  | { readonly kind: 'own' | 'named'; readonly version: KeptVersion };
+
+export type VersionMove = Omit<Intent, 'id' | 'reason'> & Partial<Intent>;
+
+/** From which version to which. A pending intent is taken up if it leads to the same one. */
+export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish): Answer<VersionMove> {
+  const back = wish.kind === 'back';
+  // What an unfinished upgrade leads to is nothing to come back to, unless it serves: it may have done so for weeks.
+  const { from, fallback } = pending === null || (now.answers && !back) ? now : pending;
+  const to = wish.kind !== 'back' ? wish.version : pending === null ? previous : pending.back ? pending.to : fallback;
+  if (to === null) {
+    const reason =
+      'No earlier version is kept: the fleet was not upgraded, has gone back already, or its files are gone.';
+    return decline('no-way-back', reason);
+  }
+  if (pending?.to.build === to.build && pending.back === back) return answered(pending);
+  if (wish.kind === 'own' && from !== null && from.build !== to.build) {
+    if (to.build === previous?.build || isBefore(to.version, from.version)) {
+      return decline(
+        'upgrade-to-older',
+        `This command is ${nameOf(to)}, and the fleet has gone on to ${nameOf(from)}.`,
+      );
+    }
+  }
+  return answered({ back, from, fallback, to, mayForget: false, failure: null });
+}
+
+export const nameOf = ({ version, build }: IdunnVersion): string =>
+  build === null ? version : `${version} (build ${build})`;
+
+const isBefore = (a: string, b: string): boolean =>
+  a.replace(/-.*/, '').localeCompare(b.replace(/-.*/, ''), 'en', { numeric: true }) < 0;

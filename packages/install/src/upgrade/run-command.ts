@@ -1,0 +1,37 @@
+import { execFile } from 'node:child_process';
+import { type Answer, answered, type Problem } from '@idunn/client';
+import { decline } from '../system/decline.ts';
+
+/** A daemon takes up what runs before it answers, and a check reads all records: a slow disk may draw out both. */
+const LIMIT_MS = 180_000;
+const SHOWN_LINES = 20;
+
+export type CommandRun =
+  | { readonly ok: true; readonly out: string }
+  | { readonly ok: false; readonly out: string; readonly lastOutput: string[] };
+
+/** Runs a program in this command's own environment, which says where a user's directories and npm's settings are. */
+export function runCommand(program: string, words: readonly string[], limitMs = LIMIT_MS): Promise<CommandRun> {
+  return new Promise((resolve) => {
+    execFile(program, words, { timeout: limitMs, maxBuffer: 67_108_864 }, (error, out, err) => {
+      if (error === null) return resolve({ ok: true, out });
+      const why = error.killed === true ? `it was ended after ${limitMs / 1_000} seconds` : err || error.message;
+      resolve({ ok: false, out, lastOutput: why.trimEnd().split('\n').slice(-SHOWN_LINES) });
+    });
+  });
+}
+
+/** The refusal that another `idunn` has printed as JSON, if it has. */
+export const refusalIn = ({ out }: CommandRun): Problem['refusal'] | null =>
+  out.includes('"idunn.refusal/v1"') ? (JSON.parse(out) as Problem).refusal : null;
+
+/** Has the command of another version start its daemon in the background. */
+export async function startThrough(command: string, fleet: string): Promise<Answer<'started'>> {
+  const ran = await runCommand(command, ['--fleet', fleet, 'daemon', '--detach', '--json']);
+  if (ran.ok) return answered('started');
+  const said = refusalIn(ran);
+  if (said !== null) return { ok: false, refusal: said };
+  const remedy = 'Remove the cause, or move the fleet to a version that runs: idunn upgrade.';
+  const detail = { lastOutput: ran.lastOutput };
+  return decline('daemon-start-failed', `${command} did not start the daemon.`, { remedy, detail });
+}
