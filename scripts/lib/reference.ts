@@ -50,7 +50,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   const { recipe, binding, fleet, policy, places, ...published } = await fileSchemas();
   const idunn = await commandLine();
   const addHost = await imported<(command: Command, environment: object) => void>(
-    'cli/src/program/remote.ts',
+    'cli/src/remote/program.ts',
     'hostOption',
   );
   addHost(idunn, { argv: [] });

@@ -7,8 +7,8 @@ import { EXIT } from './exit.ts';
 import { fullName } from './program/here.ts';
 import { withOwnCommand } from './program/other-tools.ts';
 import { program } from './program/program.ts';
-import { ANSWERED, hostOption } from './program/remote.ts';
 import { socketOption } from './program/tenant.ts';
+import { ANSWERED, hostOption } from './remote/program.ts';
 
 /** Runs the words of the command line; answers the exit code. Nothing is done before all of them are checked (F6). */
 export async function run(environment: Environment): Promise<number> {

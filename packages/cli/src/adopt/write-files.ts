@@ -5,10 +5,10 @@ import { type Doubt, isInterpreter } from '@idunn/init';
 import type { Look } from '@idunn/install/adopt';
 import { addressOf, commandOf, decline, proposeFor, proposeStores, unsupported } from '@idunn/install/adopt';
 import { placeInFleet } from '@idunn/install/setup';
-import { writeProposal } from '../commands/init.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
-import type { InitReport } from '../render/init.ts';
+import { writeProposal } from '../init/init.ts';
+import type { InitReport } from '../init/render.ts';
 import { setUpFleet } from '../setup/target-users.ts';
 import type { AdoptOptions } from './look.ts';
 

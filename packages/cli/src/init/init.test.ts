@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { InitReport } from '../render/init.ts';
 import { git, idunn, programs, repository, scratch, writeAll } from '../testing/repository.ts';
+import type { InitReport } from './render.ts';
 
 const SERVER = `require('node:http').createServer((q, r) => r.end('/healthz')).listen(process.env.PORT);\n`;
 const NODE = { 'package.json': '{"name":"notes","scripts":{"start":"node server.js"}}', 'server.js': SERVER };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { InitReport } from '../render/init.ts';
 import { idunn, programs, repository, scratch } from '../testing/repository.ts';
+import type { InitReport } from './render.ts';
 
 interface Case {
   readonly files: Readonly<Record<string, string>>;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { findWorkspace } from '@idunn/init';
-import type { InitReport } from '../render/init.ts';
 import { idunn, programs, repository, scratch } from '../testing/repository.ts';
+import type { InitReport } from './render.ts';
 
 const json = JSON.stringify;
 const SERVER = `require('node:http').createServer((q, r) => r.end('/healthz')).listen(process.env.PORT);\n`;

@@ -1,11 +1,11 @@
 // The targets of a restored fleet: each gets its repository, then its data, and only then a deployment.
 import { type Answer, answered, type OffsiteRestore, type StoredBackup, type TargetRecovery } from '@idunn/client';
 import { exists, makeOwnDirectory } from '@idunn/install/system';
-import { run } from '../commands/submit.ts';
 import { type Context, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { repositoryFromBundles } from '../edge/from-bundle.ts';
 import { EXIT } from '../exit.ts';
+import { run } from '../follow/submit.ts';
 import { ago, dateTimeOf } from '../render/words.ts';
 
 type Result = OffsiteRestore['targets'][number];

@@ -1,12 +1,12 @@
 import { join, resolve } from 'node:path';
 import type { Answer, Offsite } from '@idunn/client';
 import { maintain } from '@idunn/install/system';
-import { type CredentialOptions, credentialsOf, withDaemon } from '../commands/bucket-access.ts';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reasonIn } from '../region/members.ts';
-import { renderFetched, renderInit, renderOffsite, renderUploaded } from '../render/offsite.ts';
+import { type CredentialOptions, credentialsOf, withDaemon } from './bucket-access.ts';
 import { checkKeyPlace, makeKeyFile, readKeyFile } from './key-file.ts';
+import { renderFetched, renderInit, renderOffsite, renderUploaded } from './render.ts';
 
 export interface OffsiteInitOptions extends CommonOptions, CredentialOptions {
   readonly caFile?: string;

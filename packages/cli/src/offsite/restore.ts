@@ -2,18 +2,18 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type NamedBucket, type OffsiteRestore } from '@idunn/client';
 import { decline, maintain, systemdRuns } from '@idunn/install/system';
-import { type CredentialOptions, credentialsOf, withDaemon } from '../commands/bucket-access.ts';
-import { fleetDirectory } from '../commands/fleet-backup.ts';
-import { setup } from '../commands/setup.ts';
 import { type CommonOptions, type Context, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { renderFleetRestore } from '../render/fleet-backup.ts';
-import { renderRecovered, renderRestore } from '../render/offsite.ts';
+import { fleetDirectory } from '../fleet/fleet-backup.ts';
+import { renderFleetRestore } from '../fleet/render-backup.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
+import { setup } from '../setup/setup.ts';
 import { bringBack } from './bring-back.ts';
+import { type CredentialOptions, credentialsOf, withDaemon } from './bucket-access.ts';
 import { type AgeKeys, checkKeyPlace, readKeyFile } from './key-file.ts';
+import { renderRecovered, renderRestore } from './render.ts';
 
 export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions {
   readonly key: string;

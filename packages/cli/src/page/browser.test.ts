@@ -4,8 +4,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { PageLink } from '@idunn/client';
-import { adviceOn } from '../commands/open.ts';
 import { browserOf, sendBrowser } from './browser.ts';
+import { adviceOn } from './open.ts';
 
 const LINK = 'http://127.0.0.1:17000/#link-1';
 const as = (variables: Record<string, string>, root = false) => ({

@@ -1,6 +1,27 @@
 import { Command, Option } from 'commander';
+import { adoptCommand } from '../adopt/program.ts';
+import { backupCommands } from '../backups/program.ts';
+import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
+import { certificateCommands } from '../certificates/program.ts';
+import { artifactOption } from '../deploy/artifact-option.ts';
+import { downCommands } from '../down/program.ts';
 import type { Environment } from '../edge/environment.ts';
-import { adoptCommand } from './adopt.ts';
+import { graphCommand } from '../graph/program.ts';
+import { jobCommands } from '../jobs/program.ts';
+import { authorizeCommand, keyCommands } from '../keys/program.ts';
+import { ladderCommands } from '../ladder/program.ts';
+import { machineCommands } from '../machines/program.ts';
+import { offsiteCommands } from '../offsite/program.ts';
+import { pageCommands } from '../page/program.ts';
+import { regionCommands } from '../region/program.ts';
+import { releaseCommands } from '../releases/program.ts';
+import { accessCommands } from '../remote/program.ts';
+import { rolloutCommands } from '../rollouts/program.ts';
+import { maintenanceCommands } from '../routes/program.ts';
+import { secretCommands } from '../secrets/program.ts';
+import { setupCommand } from '../setup/program.ts';
+import { upgradeCommands } from '../upgrade/program.ts';
+import { envCommands } from '../variables/program.ts';
 import {
   hostNames,
   momentName,
@@ -17,31 +38,10 @@ import {
   urlPath,
   wholeNumber,
 } from './arguments.ts';
-import { artifactOption } from './artifact-option.ts';
-import { backupCommands } from './backup.ts';
-import { isBatchId, isSeveral, more, onlyForOne, parallel } from './batch.ts';
-import { certificateCommands } from './certificate.ts';
-import { downCommands } from './down.ts';
-import { envCommands } from './env.ts';
-import { graphCommand } from './graph.ts';
 import { groupHelp } from './help.ts';
 import { OR_HERE, targetHere } from './here.ts';
-import { jobCommands } from './job.ts';
-import { authorizeCommand, keyCommands } from './key.ts';
-import { ladderCommands } from './ladder.ts';
-import { machineCommands } from './machine.ts';
-import { maintenanceCommands } from './maintenance.ts';
-import { offsiteCommands } from './offsite.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
-import { pageCommands } from './page.ts';
 import { noPreconditions } from './preconditions.ts';
-import { regionCommands } from './region.ts';
-import { releaseCommands } from './release.ts';
-import { accessCommands } from './remote.ts';
-import { rolloutCommands } from './rollout.ts';
-import { secretCommands } from './secret.ts';
-import { setupCommand } from './setup.ts';
-import { upgradeCommands } from './upgrade.ts';
 
 /** The whole command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. */
 export function program(environment: Environment, finish: Finish): Command {
@@ -86,7 +86,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--print', 'print the files instead of writing them')
     .addOption(new Option('--overwrite', 'replace a recipe and a binding that differ').conflicts('print'))
     .action(async (words: string[], _options, command: Command) => {
-      const { init } = await import('../commands/init.ts');
+      const { init } = await import('../init/init.ts');
       finish(await init(environment, words, command.optsWithGlobals()));
     });
   idunn
@@ -95,7 +95,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--detach', 'start it in the background and return when it answers')
     .addOption(new Option('--systemd', 'be the main process of the unit that idunn setup writes').hideHelp())
     .action(async (_options, command: Command) => {
-      const { daemon } = await import('../commands/daemon.ts');
+      const { daemon } = await import('../fleet/daemon.ts');
       finish(await daemon(environment, command.optsWithGlobals()));
     });
   withCommandOptions(
@@ -132,10 +132,10 @@ export function program(environment: Environment, finish: Finish): Command {
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
       onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
-      const { batchCommand } = await import('../commands/batch.ts');
+      const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }
-    const { up } = await import('../commands/up.ts');
+    const { up } = await import('../deploy/up.ts');
     finish(await up(environment, first, command.optsWithGlobals()));
   });
   idunn
@@ -161,10 +161,10 @@ export function program(environment: Environment, finish: Finish): Command {
       const subjects = [first, ...others];
       if (isSeveral(subjects)) {
         onlyForOne(command, 'artifact', 'rollback', 'to');
-        const { planBatch } = await import('../commands/batch.ts');
+        const { planBatch } = await import('../batches/batch.ts');
         return finish(await planBatch(environment, subjects, command.optsWithGlobals()));
       }
-      const { plan } = await import('../commands/plan.ts');
+      const { plan } = await import('../deploy/plan.ts');
       finish(await plan(environment, first, command.optsWithGlobals()));
     });
   releaseCommands(idunn, environment, finish);
@@ -177,10 +177,10 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--verbose', 'on a terminal, also show processes, lease, route, probes and Idunn’s own observer')
     .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
       if (isBatchId(target)) {
-        const { aboutBatch } = await import('../commands/batch.ts');
+        const { aboutBatch } = await import('../batches/batch.ts');
         return finish(await aboutBatch(environment, watch ? 'watch' : 'show', target, command.optsWithGlobals()));
       }
-      const { status } = await import('../commands/status.ts');
+      const { status } = await import('../status/status.ts');
       finish(await status(environment, target, command.optsWithGlobals()));
     });
   idunn
@@ -190,7 +190,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
     .option('--full', 'show every entry, not one line for each thing that happened')
     .action(async (subject: string | undefined, _options, command: Command) => {
-      const { history } = await import('../commands/history.ts');
+      const { history } = await import('../history/history.ts');
       finish(await history(environment, subject, command.optsWithGlobals()));
     });
   idunn
@@ -215,10 +215,10 @@ export function program(environment: Environment, finish: Finish): Command {
     .action(async (named: string | undefined, { access }: { access?: boolean }, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
       if (access === true) {
-        const { accessLog } = await import('../commands/access-log.ts');
+        const { accessLog } = await import('../logs/access-log.ts');
         return finish(await accessLog(environment, target, command.optsWithGlobals()));
       }
-      const { logs } = await import('../commands/logs.ts');
+      const { logs } = await import('../logs/logs.ts');
       finish(await logs(environment, target, command.optsWithGlobals()));
     });
   idunn
@@ -229,7 +229,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--with-lease', 'let it write the state, as one of the serving processes; a fence ends it')
     .addOption(reason)
     .action(async (target: string, words: string[], _options, command: Command) => {
-      const { execute } = await import('../commands/exec.ts');
+      const { execute } = await import('../exec/exec.ts');
       finish(await execute(environment, target, words, command.optsWithGlobals()));
     });
   idunn
@@ -238,10 +238,10 @@ export function program(environment: Environment, finish: Finish): Command {
     .argument('<id>', 'a target, a transaction id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
     .action(async (id: string, _options, command: Command) => {
       if (isBatchId(id)) {
-        const { aboutBatch } = await import('../commands/batch.ts');
+        const { aboutBatch } = await import('../batches/batch.ts');
         return finish(await aboutBatch(environment, 'show', id, command.optsWithGlobals()));
       }
-      const { inspect } = await import('../commands/inspect.ts');
+      const { inspect } = await import('../status/inspect.ts');
       finish(await inspect(environment, id, command.optsWithGlobals()));
     });
   idunn
@@ -250,7 +250,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .argument('<target>', 'a target', targetName)
     .option('--source', 'also check the tree and recipe against the origin’s commit')
     .action(async (target: string, _options, command: Command) => {
-      const { verify } = await import('../commands/verify.ts');
+      const { verify } = await import('../verify/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));
     });
   withCommandOptions(
@@ -264,7 +264,7 @@ export function program(environment: Environment, finish: Finish): Command {
         standingName,
       ),
   ).action(async (target: string, _options, command: Command) => {
-    const { takeover } = await import('../commands/takeover.ts');
+    const { takeover } = await import('../deploy/takeover.ts');
     finish(await takeover(environment, target, command.optsWithGlobals()));
   });
   withCommandOptions(
@@ -279,10 +279,10 @@ export function program(environment: Environment, finish: Finish): Command {
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects)) {
-      const { batchCommand } = await import('../commands/batch.ts');
+      const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'restart', subjects, command.optsWithGlobals()));
     }
-    const { restart } = await import('../commands/restart.ts');
+    const { restart } = await import('../deploy/restart.ts');
     finish(await restart(environment, first, command.optsWithGlobals()));
   });
   for (const [kind, what] of [
@@ -294,10 +294,10 @@ export function program(environment: Environment, finish: Finish): Command {
     ).action(async (transaction: string, _options, command: Command) => {
       if (kind === 'cancel' && isBatchId(transaction)) {
         noPreconditions(command, 'a batch');
-        const { aboutBatch } = await import('../commands/batch.ts');
+        const { aboutBatch } = await import('../batches/batch.ts');
         return finish(await aboutBatch(environment, kind, transaction, command.optsWithGlobals()));
       }
-      const { withdraw } = await import('../commands/restart.ts');
+      const { withdraw } = await import('../deploy/restart.ts');
       finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
     });
   }
@@ -310,14 +310,14 @@ export function program(environment: Environment, finish: Finish): Command {
     .argument('[target]', 'show only this target')
     .option('--all', 'include closed incidents')
     .action(async (target: string | undefined, _options, command: Command) => {
-      const { incidents } = await import('../commands/incidents.ts');
+      const { incidents } = await import('../incidents/incidents.ts');
       finish(await incidents(environment, target, command.optsWithGlobals()));
     });
   idunn
     .command('doctor')
     .description('check the machine and the fleet’s files for problems')
     .action(async (_options, command: Command) => {
-      const { doctor } = await import('../commands/doctor.ts');
+      const { doctor } = await import('../doctor/doctor.ts');
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   backupCommands(idunn, environment, finish);
@@ -360,7 +360,7 @@ function stopCommands(idunn: Command, environment: Environment, finish: Finish, 
       .option('--target-id <id>', 'with --store: the record’s target', targetName)
       .option('--owner-user <login>', 'with --store: who owns the record, if not you')
       .action(async (target: string | undefined, _options, self: Command) => {
-        const { changeStop } = await import('../commands/stop.ts');
+        const { changeStop } = await import('../stops/stop.ts');
         finish(await changeStop(environment, kind, verb, target, self.optsWithGlobals()));
       });
     if (verb === 'engage') command.requiredOption('--reason <text>', 'the reason, shown to anyone who is blocked');
@@ -374,21 +374,21 @@ function completionCommands(idunn: Command, environment: Environment, finish: Fi
     .description('print the completion script of a shell')
     .addArgument(idunn.createArgument('<shell>', 'bash, zsh or fish').choices(['bash', 'zsh', 'fish']))
     .action(async (shell: string) => {
-      const { completion } = await import('../commands/completion.ts');
+      const { completion } = await import('../completion/completion.ts');
       finish(completion(environment, idunn, shell as 'bash' | 'zsh' | 'fish'));
     });
   idunn
     .command('__targets', { hidden: true })
     .description('the targets of the fleet, one a line, for completion scripts')
     .action(async (_options, command: Command) => {
-      const { listTargets } = await import('../commands/completion.ts');
+      const { listTargets } = await import('../completion/completion.ts');
       finish(await listTargets(environment, command.optsWithGlobals(), false));
     });
   idunn
     .command('__subjects', { hidden: true })
     .description('the profiles and targets of the fleet, one a line, for completion scripts')
     .action(async (_options, command: Command) => {
-      const { listTargets } = await import('../commands/completion.ts');
+      const { listTargets } = await import('../completion/completion.ts');
       finish(await listTargets(environment, command.optsWithGlobals(), true));
     });
 }

@@ -3,10 +3,10 @@ import { refusal } from '@idunn/kernel';
 import { type Command, CommanderError } from 'commander';
 import { refuse, useSocket } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { ANSWERED, givenOptions, wordsOf } from '../remote/program.ts';
 import { worksRemotely } from '../remote/reach.ts';
 import { TENANT_COMMANDS } from '../tenant.ts';
 import type { Finish } from './options.ts';
-import { ANSWERED, givenOptions, wordsOf } from './remote.ts';
 
 /** `--socket`: asks as a tenant, or refuses the command before it has touched anything. */
 export function socketOption(idunn: Command, environment: Environment, finish: Finish): void {

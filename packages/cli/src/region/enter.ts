@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { type RegionJoined, type RegionRequest } from '@idunn/client';
-import { credentialsOf, hidden, withDaemon } from '../commands/bucket-access.ts';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { credentialsOf, hidden, withDaemon } from '../offsite/bucket-access.ts';
 
 export interface JoinOptions extends CommonOptions {
   readonly address: string;

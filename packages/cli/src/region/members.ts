@@ -1,10 +1,10 @@
 import type { RegionAnswer, RegionEndFacts } from '@idunn/client';
-import { confirmName } from '../commands/confirm.ts';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { confirmName } from '../render/confirm.ts';
 import { printLines } from '../render/print.ts';
-import { keptText, span } from '../render/region.ts';
+import { keptText, span } from './render.ts';
 
 export interface MemberOptions extends CommonOptions {
   readonly reason?: string;

@@ -1,13 +1,13 @@
 import type { RegionAnswer, RegionMoves, RegionRequest } from '@idunn/client';
 import { pause } from '@idunn/kernel';
-import type { FollowOptions } from '../commands/follow.ts';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import type { FollowOptions } from '../follow/follow.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { moveLine } from '../render/region.ts';
 import { reasonIn } from './members.ts';
 import { type FollowedMove, progressOf } from './progress.ts';
+import { moveLine } from './render.ts';
 
 export interface RegionMoveOptions extends CommonOptions, FollowOptions {
   readonly end?: boolean;

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegionAnswer, RegionMachineAnswer, RegionServiceAnswer } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
-import { renderRegion } from '../render/region.ts';
 import { styleOf } from '../render/style.ts';
 import { run } from '../run.ts';
 import { type CannedHandler, refuseWith, type Stage, stage } from '../testing/stage.ts';
 import { cautionsAbout } from './enter.ts';
+import { renderRegion } from './render.ts';
 
 const NOW_MS = Date.parse('2026-11-30T12:06:00Z');
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { driverOffers } from '@idunn/install/setup';
-import { renderOffers } from '../render/setup.ts';
+import { renderOffers } from './render.ts';
 
 test('setup offers the drivers whose programs are installed, and that this user could use', async (t) => {
   const place = await mkdtemp(join(tmpdir(), 'offers-'));

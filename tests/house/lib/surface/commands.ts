@@ -18,7 +18,7 @@ export async function commandEntries(): Promise<Entries> {
   type AddOption = (idunn: Command, environment: object) => void;
   const idunn = await commandLine();
   // `run.ts` adds these two to the parser.
-  (await imported<AddOption>('cli/src/program/remote.ts', 'hostOption'))(idunn, { argv: [] });
+  (await imported<AddOption>('cli/src/remote/program.ts', 'hostOption'))(idunn, { argv: [] });
   (await imported<AddOption>('cli/src/program/tenant.ts', 'socketOption'))(idunn, {});
   return Object.fromEntries(entriesOf(idunn, ''));
 }

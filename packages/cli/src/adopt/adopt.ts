@@ -1,0 +1,197 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Answer } from '@idunn/client';
+import type { Look } from '@idunn/install/adopt';
+import {
+  type Adoption,
+  type AdoptionPhase,
+  Adoptions,
+  commandOf,
+  type Declined,
+  decline,
+  dropInOf,
+  failure,
+  isBarred,
+  pause,
+  prepare,
+  show,
+  stampOf,
+  statusOf,
+  takeUp,
+  type UnitName,
+  whyInUse,
+} from '@idunn/install/adopt';
+import { exists } from '@idunn/install/system';
+import { type Context, openContext, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { renderInit } from '../init/render.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { styleOf } from '../render/style.ts';
+import { answerOf, carryOut } from './carry-out.ts';
+import { type AdoptOptions, look } from './look.ts';
+import { renderFinish, renderNotes, renderPreview, renderWayBack } from './render.ts';
+import { writeFiles } from './write-files.ts';
+
+/** `idunn adopt UNIT`: proposes files for a running unit, moves it to Idunn, takes that back, or finishes it. */
+export async function adopt(
+  environment: Environment,
+  name: string,
+  start: readonly string[],
+  options: AdoptOptions,
+): Promise<number> {
+  const unit = { name: name.endsWith('.service') ? name : `${name}.service`, user: options.user ?? false };
+  const ended = await run(environment, unit, start, options).catch(failure);
+  return typeof ended === 'number' ? ended : refuse(environment, options.json ?? false, ended.refusal);
+}
+
+type Ended = Promise<number | Declined>;
+
+async function run(environment: Environment, asked: UnitName, start: readonly string[], options: AdoptOptions): Ended {
+  if (!asked.user && !environment.root) {
+    return decline('adopt-not-permitted', `Only root can stop the system unit ${asked.name}.`);
+  }
+  const properties = await show(asked);
+  const unit = { ...asked, name: properties['Id'] ?? asked.name };
+  const opened = await openContext(environment, options);
+  if (opened.ok && !environment.root && (await stat(opened.value.located.directory)).uid !== environment.user.uid) {
+    const remedy = 'Name a fleet of your own with --fleet; idunn setup --fleet DIRECTORY creates one.';
+    return decline('adopt-not-permitted', `The fleet in ${opened.value.located.directory} is not yours.`, remedy);
+  }
+  const records = opened.ok ? new Adoptions(opened.value.directories.state) : null;
+  const find = async (): Promise<Adoption | undefined> =>
+    (await records?.all())?.find((one) => one.unit.name === unit.name && one.unit.user === unit.user);
+  if (opened.ok && records !== null && (await find()) !== undefined) {
+    return locked(opened.value, records, async () => {
+      const open = await find();
+      return open === undefined ? notOpen(unit) : goOn(opened.value, records, open, options);
+    });
+  }
+  if (options.back === true || options.finish === true) return opened.ok ? notOpen(unit) : opened;
+  if (isBarred(properties)) {
+    const remedy = `Name that fleet. To run it on its old data, delete ${dropInOf(environment, unit)}.`;
+    return decline('adopt-unsupported', `${unit.name} was adopted for good, or by another fleet.`, remedy);
+  }
+  const seen = await look(environment, unit, properties, options);
+  if (!seen.ok) return seen;
+  const target = options.target ?? targetOf(unit);
+  if (!opened.ok || records === null || !(await isBound(opened.value, target))) {
+    return proposeFiles(environment, seen.value, { target, start }, options);
+  }
+  return locked(opened.value, records, () => begin(opened.value, records, seen.value, target, options));
+}
+
+const targetOf = ({ name }: UnitName): string =>
+  name
+    .replace(/\.service$/, '')
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .slice(0, 63)
+    .replaceAll(/^-|-$/g, '') || 'app';
+
+/** A binding's file may have any name; only the daemon knows then. */
+async function isBound({ located, client }: Context, target: string): Promise<boolean> {
+  if (await exists(join(located.directory, 'bindings', `${target}.toml`))) return true;
+  const fleet = await client.fleet();
+  return fleet.ok && fleet.value.targets.includes(target);
+}
+
+const notOpen = async ({ name }: UnitName): Ended => decline('adopt-not-open', `${name} has no open adoption.`);
+
+async function locked(context: Context, records: Adoptions, work: () => Ended): Ended {
+  const first = await records.lock();
+  // The daemon takes it for a moment, to see whether a command lives.
+  const lock = first.kind === 'elsewhere' ? await pause(context).then(() => records.lock()) : first;
+  if (lock.kind === 'held') return work().finally(() => lock.release());
+  if (lock.kind === 'failed') throw new Error(lock.because);
+  return decline(
+    'adopt-target-busy',
+    'Another idunn adopt is at work.',
+    'Wait until it has ended; idunn status shows its step.',
+  );
+}
+
+async function proposeFiles(...[environment, seen, wanted, options]: Parameters<typeof writeFiles>): Ended {
+  const report = await writeFiles(environment, seen, wanted, options);
+  if (!report.ok) return report;
+  if (options.json === true) printJson(environment, { schema: 'idunn.init/v1', ...report.value });
+  else {
+    const head = `${seen.service.unit.name} keeps running. It needs a committed recipe before it can move.`;
+    printLines(environment.out, [head, ...renderInit(report.value, styleOf(environment, environment.out))]);
+  }
+  if (report.value.faults.length > 0) return EXIT.failed;
+  return options.print === true ? EXIT.done : EXIT.going;
+}
+
+async function begin(context: Context, records: Adoptions, seen: Look, target: string, options: AdoptOptions): Ended {
+  const other = (await records.all()).find((one) => one.target === target);
+  if (other !== undefined) return decline('adopt-target-busy', `${target} is being adopted from ${other.unit.name}.`);
+  const prepared = await prepare(context, seen, target);
+  if (!prepared.ok) return prepared;
+  const { adoption, notes } = prepared.value;
+  const preview = renderPreview(prepared.value, commandOf(adoption.unit, context.located), context.style);
+  return (await confirm(context, adoption, preview, notes, options)) ?? carryOut(context, records, adoption, notes);
+}
+
+/** A command that was killed had its yes, so only a change of direction asks again. */
+async function goOn(context: Context, records: Adoptions, open: Adoption, options: AdoptOptions): Ended {
+  const { unit, databases, stamp } = open;
+  const phase = takeUp(open.phase, options.back === true ? 'back' : options.finish === true ? 'finish' : 'on');
+  if (phase === null) {
+    const remedy = `Run ${commandOf(unit, context.located)} to continue it.`;
+    return decline('adopt-not-open', `The adoption of ${unit.name} is in its step ${open.phase}.`, remedy);
+  }
+  const adoption = { ...open, phase };
+  if (phase === open.phase && options.print !== true) return carryOut(context, records, adoption, []);
+  const checked = open.phase === 'adopted' || phase === 'finish' ? await checkTurn(context, open, phase) : null;
+  if (checked?.ok === false) return checked;
+  const isChanged = open.phase === 'adopted' && stamp !== null && stampOf(databases) !== stamp;
+  const notes = isChanged
+    ? [`Something wrote to ${databases.join(' or ')} after the copy; only the kept original has that.`]
+    : [];
+  const lines =
+    phase === open.phase
+      ? [`The adoption of ${unit.name} is at: ${phase}.`]
+      : (phase === 'finish' ? renderFinish : renderWayBack)(open, context.style);
+  const said = [...lines, ...renderNotes(notes, context.style)];
+  return (await confirm(context, open, said, notes, options)) ?? carryOut(context, records, adoption, notes);
+}
+
+/** What would fail the way back is found while the target still serves. An adoption is finished only while it does. */
+async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase): Promise<Answer<unknown> | null> {
+  const { id, target, state, stores } = open;
+  if (phase === 'finish') {
+    const status = await statusOf(context, target);
+    // A target that a person has taken down can be removed only after this.
+    const isGivenUp = status.ok && open.phase === 'adopted' && (status.value?.health ?? 'down') === 'down';
+    if (!status.ok || status.value?.health === 'healthy' || isGivenUp) return status;
+    const remedy = `Make it healthy first, or go back with ${commandOf(open.unit, context.located)} --back.`;
+    return decline('adopt-not-open', `${target} is ${status.value?.health ?? 'gone'}, not healthy.`, remedy);
+  }
+  if (phase !== 'return') return null;
+  const inUse = await whyInUse(open);
+  if (inUse !== null) return inUse;
+  if (state === null) return context.client.version();
+  return context.client.adopt({ action: 'return', id, target, ...state, stores: [...stores], dryRun: true });
+}
+
+/** Says what will happen, and asks. Answers `null` to go on, and otherwise the exit code. */
+async function confirm(
+  { environment, json }: Context,
+  adoption: Adoption,
+  lines: readonly string[],
+  notes: readonly string[],
+  { print, yes }: AdoptOptions,
+): Promise<number | null> {
+  if (!json) printLines(environment.out, lines);
+  if (print === true) {
+    const ending = { outcome: 'previewed', downtimeMs: null, refusal: null } as const;
+    if (json) printJson(environment, answerOf(adoption, { ...ending, notes: [...notes] }));
+    return EXIT.done;
+  }
+  const answer = yes === true ? 'yes' : json ? null : await environment.ask('Go on? [y/N] ');
+  if (/^y(?:es)?$/i.test(answer?.trim() ?? '')) return null;
+  const remedy = 'Answer y on a terminal, or add --yes.';
+  refuse(environment, json, decline('words-invalid', 'nothing was confirmed, so nothing was stopped', remedy).refusal);
+  return EXIT.usage;
+}

@@ -1,0 +1,85 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { backupPath, momentName, targetName } from '../program/arguments.ts';
+import { type Finish, reason, withCommandOptions } from '../program/options.ts';
+import { noPreconditions } from '../program/preconditions.ts';
+
+const WHAT = 'a target; use --fleet instead for Idunn’s own records, keys and configuration';
+
+/** `--fleet` behind the command and no target, with or without a directory. Anything in between is a usage error. */
+function isOfFleet(
+  { argv }: Environment,
+  command: Command,
+  target: string | undefined,
+  onlyOfTargets: readonly string[],
+): target is undefined {
+  const options = command.opts();
+  if (target !== undefined) {
+    if (options['wholeFleet'] === true) command.error('error: name a target or --fleet, not both');
+    if (options['confirm'] !== undefined) command.error('error: --confirm goes only with --fleet');
+    return false;
+  }
+  const isNamed = argv.slice(argv.indexOf(command.name())).some((word) => /^--fleet(?:=|$)/.test(word));
+  if (!isNamed) command.error("error: missing required argument 'target', or --fleet");
+  const odd = command.options.find(
+    (one) => onlyOfTargets.includes(one.attributeName()) && one.attributeName() in options,
+  );
+  if (odd !== undefined) command.error(`error: ${odd.long} does not go with --fleet`);
+  return true;
+}
+
+/** The commands that copy a service's state out and back in. */
+export function backupCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('backup')
+    .description('write a verified copy of a target’s state, or with --fleet of Idunn’s own records and keys')
+    .argument('[target]', WHAT, targetName)
+    .addOption(new Option('--whole-fleet').hideHelp())
+    .option(
+      '--to <file>',
+      'a new .tar.gz file, or a directory for it (default: the target’s backup directory)',
+      backupPath,
+    )
+    .addOption(new Option('--list', 'list the backups in the target’s backup directory').conflicts(['to', 'reason']))
+    .addOption(
+      new Option('--verify <file>', 'check a backup as a restore would, and change nothing').conflicts([
+        'to',
+        'list',
+        'reason',
+      ]),
+    )
+    .addOption(reason)
+    .action(async (target: string | undefined, _options, command: Command) => {
+      if (isOfFleet(environment, command, target, ['list'])) {
+        const { backUpFleet } = await import('../fleet/fleet-backup.ts');
+        return finish(await backUpFleet(environment, command.optsWithGlobals()));
+      }
+      const { backup } = await import('./backup.ts');
+      finish(await backup(environment, target, command.optsWithGlobals()));
+    });
+  withCommandOptions(
+    idunn
+      .command('restore')
+      .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
+      .argument('[target]', WHAT, targetName)
+      .addOption(new Option('--whole-fleet').hideHelp())
+      .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
+      .option('--from <file>', 'a file that idunn backup wrote, in this fleet or another', backupPath)
+      .addOption(
+        new Option('--at <time>', 'in a region: the bucket’s copy as of then, such as 10m (ago) or 2027-01-31T14:05')
+          .argParser(momentName)
+          .conflicts('from'),
+      ),
+  ).action(async (target: string | undefined, { from, at }: { from?: string; at?: string }, command: Command) => {
+    if (from === undefined && at === undefined) {
+      command.error("error: required option '--from <file>' not specified, or in a region '--at <time>'");
+    }
+    if (isOfFleet(environment, command, target, ['operationId', 'detach', 'timeout', 'at'])) {
+      noPreconditions(command, 'the whole fleet');
+      const { restoreFleet } = await import('../fleet/fleet-backup.ts');
+      return finish(await restoreFleet(environment, command.optsWithGlobals()));
+    }
+    const { restore } = await import('./restore.ts');
+    finish(await restore(environment, target, command.optsWithGlobals()));
+  });
+}

@@ -1,0 +1,55 @@
+import type { BackupAnswer, Backups } from '@idunn/client';
+import { printable } from '../render/print.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { bytes, dateTimeOf, plural, short } from '../render/words.ts';
+
+export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
+  const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
+  const doubt = what === 'verified' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
+  const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
+  return [
+    `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
+    ...table([
+      ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
+      ['  stores', `${printable(stores.map(({ path }) => path).join(', '))} (${bytes(backup.contentBytes)})`],
+      ['  schema', printable(`${stateSchema}, under commit ${short(backup.revision)}`)],
+      ...flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
+      ...warnings.map((warning) => [`  ${style.note('warning')}`, printable(warning)]),
+    ]),
+  ];
+}
+
+export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
+  const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
+  const rows = backups.map((one) =>
+    [
+      dateTimeOf(one.takenAt),
+      one.kind,
+      bytes(one.bytes),
+      one.stateSchema,
+      one.actor,
+      ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
+      one.reason === null ? one.file : `${one.file}  (${one.reason})`,
+    ].map(printable),
+  );
+  const head = ['taken', 'kind', 'size', 'schema', 'by', ...(showsOffsite ? ['off-site'] : []), 'file'].map((word) =>
+    style.dim(word),
+  );
+  const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
+  return [
+    ...(rows.length === 0 ? [none] : table([head, ...rows])),
+    ...backups
+      .filter(({ unverified }) => unverified === true)
+      .map(({ file }) => `${style.note('may not be consistent:')} ${printable(file)} holds a running server’s files`),
+    ...unreadable.map(({ file, because }) => `${style.bad('unreadable:')} ${printable(`${file}: ${because}`)}`),
+    schedule === null
+      ? 'No backups are scheduled; state.backup_schedule in the binding does that.'
+      : scheduled(schedule),
+  ];
+}
+
+function scheduled({ cron, timeZone, keep, nextAt }: NonNullable<Backups['schedule']>): string {
+  const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
+  return `Scheduled at "${cron}" (${timeZone}), keeping ${plural(keep, 'scheduled backup')}.${next}`;
+}

@@ -1,0 +1,76 @@
+import { resolve } from 'node:path';
+import { type Answer, answered, type TargetStatus } from '@idunn/client';
+import { type Context, openContext, refuse } from '../context.ts';
+import type { OperationOptions } from '../deploy/restart.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { run } from '../follow/submit.ts';
+import { pastInstantMs } from '../program/when.ts';
+import { reasonIn } from '../region/members.ts';
+import { printLines } from '../render/print.ts';
+import { signsOf } from '../render/style.ts';
+
+export type RestoreOptions = OperationOptions & ({ readonly from: string } | { readonly at: string });
+
+/** How long the restarted service is waited for by default, in seconds. */
+const RETURN_SECONDS = 120;
+const LOOK_AGAIN_MS = 100;
+
+/** `idunn restore TARGET --from FILE | --at TIME`: follows the transaction, then waits until the service is back. */
+export async function restore(environment: Environment, target: string, options: RestoreOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const operationId = options.operationId ?? environment.freshId('op');
+  const file =
+    'at' in options
+      ? await fetchMoment(opened.value, target, options)
+      : answered(resolve(environment.directory, options.from));
+  if (!file.ok) return refuse(environment, opened.value.json, file.refusal);
+  const code = await run(opened.value, { kind: 'restore', operationId, target, file: file.value }, options);
+  return code === EXIT.done ? awaitReturn(opened.value, target, options.timeout ?? RETURN_SECONDS) : code;
+}
+
+/** Has the daemon write the bucket's copy into a backup file. The service runs meanwhile. */
+async function fetchMoment(
+  { environment, client, json }: Context,
+  service: string,
+  options: OperationOptions & { readonly at: string },
+): Promise<Answer<string>> {
+  const at = new Date(pastInstantMs(options.at, environment.nowMs())).toISOString();
+  if (!json) environment.err.write(`Fetching ${service} as of ${at} from the bucket…\n`);
+  const made = await client.askRegion({ action: 'back-up', service, at, ...reasonIn(options) });
+  if (!made.ok) return made;
+  const { file, stores } = made.value;
+  const lines = [...stores.map(({ id, storedAt }) => `  ${id}: copied at ${storedAt}`), `It is kept in ${file}`];
+  if (!json) printLines(environment.err, lines);
+  return answered(file);
+}
+
+/** The restart is continuity's own transaction, so the status tells of it. */
+async function awaitReturn(
+  { environment, client, json, style }: Context,
+  target: string,
+  seconds: number,
+): Promise<number> {
+  const untilMs = environment.nowMs() + seconds * 1_000;
+  const notYet = (why: string): number => {
+    environment.err.write(`${target} does not serve yet; ${why}.\n`);
+    return EXIT.going;
+  };
+  while (environment.nowMs() < untilMs) {
+    const status = await client.status();
+    const view = status.ok ? status.value.targets.find((one) => one.target === target) : undefined;
+    if (view?.admitted === null) return EXIT.done;
+    if (view !== undefined && serves(view)) {
+      if (!json) environment.out.write(`${style.good(signsOf(style).yes)} ${style.bold(target)} serves again.\n`);
+      return EXIT.done;
+    }
+    if (view !== undefined && view.hold !== null) return notYet(`it is held until ${view.hold.clearedBy}`);
+    await new Promise<void>((wake) => void environment.after(LOOK_AGAIN_MS, wake));
+  }
+  return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why`);
+}
+
+/** The process that was stopped stays the admitted one until a restart has taken lease and route. */
+const serves = ({ transaction, admitted }: TargetStatus): boolean =>
+  transaction === null && admitted !== null && admitted.processes.length > 0;

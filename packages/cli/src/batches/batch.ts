@@ -1,0 +1,208 @@
+import {
+  type Answer,
+  answered,
+  type BatchAnswer,
+  type BatchRequest,
+  type Client,
+  declined,
+  type RefusalAnswer,
+} from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import { leftOut } from '../deploy/left-out.ts';
+import { type PushOptions, push } from '../deploy/push.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { offerDaemon } from '../fleet/offer-daemon.ts';
+import type { FollowOptions } from '../follow/follow.ts';
+import { askUntilAnswered, reject, run } from '../follow/submit.ts';
+import { expectOf } from '../program/preconditions.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { nearest } from '../render/words.ts';
+import { followBatch, worstExit } from './follow-batch.ts';
+import { PARALLEL_LIMIT } from './program.ts';
+import { renderBatch, renderBatchPlan, renderScheduled } from './render.ts';
+
+export interface BatchOptions extends CommonOptions, FollowOptions {
+  readonly operationId?: string;
+  readonly parallel?: number;
+  readonly ref?: string;
+  readonly from?: string;
+  /** `false` with `--no-cache`. */
+  readonly cache?: boolean;
+  readonly at?: string;
+  readonly timeZone?: string;
+}
+
+const PROFILE = 'profile:';
+
+/** `up`, `restart` or `down` of profiles and targets, as one batch. */
+export async function batchCommand(
+  environment: Environment,
+  kind: 'up' | 'restart' | 'down',
+  subjects: readonly string[],
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const noDaemon = kind === 'up' ? await offerDaemon(context, options) : null;
+  if (noDaemon !== null) return refuse(environment, context.json, noDaemon);
+  const names = await targetsOf(context.client, subjects);
+  if (!names.ok) return refuse(environment, context.json, names.refusal);
+  if (options.ifState !== undefined && names.value.length > 1) {
+    const reason = '--if-generation and --if-state are for one target, not for several';
+    refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each target.' });
+    return EXIT.usage;
+  }
+  const asked = await withRefs(context, names.value, options);
+  const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
+  const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
+  if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
+  const title = [kind, ...subjects].join(' ');
+  return worstExit([...unpushed, await runBatch(context, { kind, title, targets }, options)]);
+}
+
+/** Submits the batch and follows it; a repeat of its operation id follows the first one. */
+export async function runBatch(
+  context: Context,
+  { kind, title, targets }: Pick<BatchRequest, 'kind' | 'title' | 'targets'>,
+  options: BatchOptions,
+  /** What a key that may deploy only one target is told. */
+  alone?: RefusalAnswer,
+): Promise<number> {
+  const { environment, client, json, style, server } = context;
+  const { operationId = environment.freshId('op'), reason, at: time } = options;
+  // A script that detaches is told each target's transaction, so none may wait for a free place.
+  const isAtOnce = json && options.detach === true && time === undefined;
+  const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
+  const request: BatchRequest = {
+    operationId,
+    kind,
+    title: title.slice(0, 200),
+    targets,
+    ...expectOf(options),
+    ...(reason !== undefined && { reason }),
+    ...(parallel !== undefined && { parallel }),
+    ...(options.cache === false && { noCache: true }),
+    ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone(environment) } }),
+  };
+  const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
+  if (!taken.ok && lacksBatches(taken.refusal) && time === undefined) return oneByOne(context, request, options);
+  if (!taken.ok) {
+    const isDenied = ['access-denied', 'operator-only'].includes(taken.refusal.code);
+    const why = isDenied ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
+    return reject(context, targets.length === 1 ? (targets[0]?.target ?? null) : null, why);
+  }
+  const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
+  environment.err.write(await leftOut(context, newest));
+  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options);
+  // The four fields that every line of `up --json` has.
+  const line = { event: 'batch', at: taken.value.acceptedAt, target: null, transaction: null };
+  if (json) printJson(environment, { ...line, ...taken.value });
+  else printLines(environment.out, renderScheduled(taken.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
+  return EXIT.done;
+}
+
+/** A fleet runs its own version until `idunn upgrade`, and must be deployed and ended meanwhile. */
+async function oneByOne(context: Context, batch: BatchRequest, options: FollowOptions): Promise<number> {
+  const { kind, noCache } = batch;
+  const exits: number[] = [];
+  for (const { target, ref } of batch.targets) {
+    const what =
+      kind === 'up'
+        ? { kind, ref, ...(noCache && { noCache }) }
+        : kind === 'remove'
+          ? { kind, deleteState: false }
+          : { kind };
+    exits.push(await run(context, { ...what, operationId: `${batch.operationId}:${target}`, target }, options));
+  }
+  return worstExit(exits);
+}
+
+const lacksBatches = ({ reason }: RefusalAnswer): boolean => reason.startsWith('there is no POST /v1/batches');
+
+const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
+  lacksBatches(why)
+    ? { ...why, reason: 'the daemon is of a version without batches', remedy: 'Run idunn upgrade on its machine.' }
+    : why;
+
+/** Node takes a TZ that it cannot read, such as CET-1CEST, for UTC. The daemon refuses it instead. */
+function ownTimeZone(environment: Environment): string {
+  const named = environment
+    .variable('TZ')
+    ?.replace(/^:/, '')
+    .replace(/^UTC0$|^$/, 'UTC');
+  return named?.startsWith('/') === false
+    ? named
+    : Intl.DateTimeFormat().resolvedOptions().timeZone || (named ?? 'UTC');
+}
+
+/** `idunn plan profile:NAME` and `idunn plan A B`: the order, and the commit of each. */
+export async function planBatch(
+  environment: Environment,
+  subjects: readonly string[],
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const names = await targetsOf(context.client, subjects);
+  if (!names.ok) return refuse(environment, context.json, names.refusal);
+  const targets: BatchRequest['targets'] = [];
+  for (const { target, ref } of await withRefs(context, names.value, { ...options, preview: true })) {
+    if (!ref.ok) return refuse(environment, context.json, ref.refusal);
+    targets.push({ target, ref: ref.value });
+  }
+  const plan = await context.client.planBatch({ targets });
+  if (!plan.ok) return refuse(environment, context.json, ofOlderDaemon(plan.refusal));
+  return show(context, Promise.resolve(plan), (found) => renderBatchPlan(found, context.style));
+}
+
+/** `idunn status BATCH`, with `--watch` to its end, and `idunn cancel BATCH`. */
+export async function aboutBatch(
+  environment: Environment,
+  verb: 'show' | 'watch' | 'cancel',
+  id: string,
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style, json } = opened.value;
+  const render = (batch: BatchAnswer): string[] => renderBatch(batch, environment.nowMs(), style);
+  if (verb === 'show') return show(opened.value, client.batch(id), render);
+  const found = await (verb === 'cancel' ? client.cancelBatch(id, options.reason) : client.batch(id));
+  if (!found.ok) return refuse(environment, json, found.refusal);
+  const { state, targets } = found.value;
+  const wasOver = state === 'ended' && targets.every(({ refusal }) => refusal?.code !== 'cancelled-by-operator');
+  if (verb === 'watch' || !wasOver) return followBatch(opened.value, found.value, options);
+  return show(opened.value, Promise.resolve(found), () => [`${id} had ended already. Its incidents close.`]);
+}
+
+async function withRefs(
+  context: Context,
+  targets: readonly string[],
+  { from, ...options }: Partial<PushOptions>,
+): Promise<{ readonly target: string; readonly ref: Answer<string | null> }[]> {
+  const asked = [];
+  for (const target of targets) {
+    const ref = from === undefined ? answered(options.ref ?? null) : await push(context, target, { ...options, from });
+    asked.push({ target, ref });
+  }
+  return asked;
+}
+
+/** Each target once, in the order in which the words name them. */
+async function targetsOf(client: Client, subjects: readonly string[]): Promise<Answer<readonly string[]>> {
+  const fleet = await client.fleet();
+  if (!fleet.ok) return fleet;
+  const profiles = new Map(Object.entries(fleet.value.profiles).map(([name, of]) => [PROFILE + name, of]));
+  const unknown = subjects.find((word) => word.startsWith(PROFILE) && !profiles.has(word))?.slice(PROFILE.length);
+  if (unknown === undefined) return answered([...new Set(subjects.flatMap((word) => profiles.get(word) ?? word))]);
+  const names = Object.keys(fleet.value.profiles);
+  const meant = nearest(unknown, names);
+  return declined(
+    'profile-unknown',
+    `the fleet ${fleet.value.fleet} has no profile ${unknown}`,
+    `${meant === null ? '' : `Did you mean profile:${meant}? `}The fleet has: ${names.join(', ') || 'none'}.`,
+  );
+}

@@ -1,0 +1,115 @@
+import type { BatchAnswer, BatchTarget } from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import { awaitCertificates } from '../certificates/certificate.ts';
+import type { Context } from '../context.ts';
+import { printUrls } from '../deploy/urls.ts';
+import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
+import { type FollowOptions, GIVE_UP_MS, type Leaving, reportKindOf, sentenceOf } from '../follow/follow.ts';
+import { unmeasured } from '../follow/outcome-line.ts';
+import { printJson } from '../render/print.ts';
+import { type BatchReporter, batchReporter } from './batch-reporter.ts';
+
+const ASK_AGAIN_MS = 250;
+
+export const worstExit = (exits: readonly number[]): number =>
+  exits.includes(EXIT.failed) ? EXIT.failed : Math.max(EXIT.done, ...exits);
+
+function exitOf({ outcome, transaction, refusal }: BatchTarget): number {
+  if (outcome === 'rejected' && transaction === null && refusal !== null) return exitOfRefusal(refusal);
+  return outcome === 'skipped' ? EXIT.refused : exitOfOutcome(outcome ?? 'waiting');
+}
+
+/** A target that waits for nobody is about to get its transaction. */
+function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
+  const open = targets.filter((one) => one.state !== 'ended');
+  const free = open.filter(({ transaction, after }) => transaction === null && after.length === 0);
+  const atWork = open.filter(({ transaction }) => transaction !== null);
+  return state === 'running' && free.length > 0 && atWork.length < parallel;
+}
+
+/** Shows a batch until it ends, we are interrupted, or the time is up. Looking away never stops it. */
+export async function followBatch(context: Context, first: BatchAnswer, options: FollowOptions): Promise<number> {
+  const { environment, client, json, server } = context;
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const stop = new AbortController();
+  const leaveFor = (because: Leaving) => (): void => stop.abort(because);
+  const kind = reportKindOf(context, options, first.targets[0]?.kind ?? '');
+  const reporter = batchReporter(kind, environment, first);
+  const forget = environment.onInterrupt(leaveFor('interrupted'));
+  const endTimeout =
+    options.timeout === undefined ? null : environment.after(options.timeout * 1_000, leaveFor('timeout'));
+  const isDetached = options.detach === true;
+  const follow = follower(context, reporter, isDetached ? AbortSignal.abort() : stop.signal);
+  const show = (next: BatchAnswer): Promise<void> => {
+    if (isDetached && (!json || !beginsMore(next))) stop.abort('detached');
+    return follow(next);
+  };
+  let batch = first;
+  let endGiveUp: (() => void) | null = null;
+  try {
+    await show(batch);
+    while (batch.state !== 'ended' && !stop.signal.aborted) {
+      // A daemon that is back shall say so at once.
+      const waiting = endGiveUp === null && { after: batch.version };
+      const next = await client.batch(batch.id, { ...waiting, signal: stop.signal });
+      if (stop.signal.aborted) break;
+      reporter.lost(next.ok ? null : next.refusal);
+      if (next.ok) {
+        endGiveUp?.();
+        endGiveUp = null;
+        await show((batch = next.value));
+      } else {
+        endGiveUp ??= environment.after(GIVE_UP_MS, leaveFor(server?.whyDown() ? 'server-gone' : 'daemon-gone'));
+        await pause(environment, ASK_AGAIN_MS, stop.signal);
+      }
+    }
+  } finally {
+    stop.abort('interrupted');
+    for (const end of [forget, endTimeout, endGiveUp]) end?.();
+    reporter.end();
+  }
+  const exits = batch.targets.map(exitOf);
+  if (batch.state === 'ended') {
+    for (const one of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
+      exits.push(await awaitCertificates(context, one.target, untilMs));
+    }
+    const serving = batch.targets.filter((one) => exitOf(one) === EXIT.done).map(({ target }) => target);
+    if (kind === 'stages') await printUrls(context, serving, true);
+  } else if (json) {
+    for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
+      const line = unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs());
+      printJson(environment, { ...line, batch: batch.id });
+    }
+  } else {
+    const idunn = server?.idunn ?? 'idunn';
+    environment.err.write(
+      `${sentenceOf(stop.signal.reason as Leaving)} ${batch.id} continues.\n` +
+        `  look again:  ${idunn} status ${batch.id} --watch\n  withdraw it: ${idunn} cancel ${batch.id}\n`,
+    );
+  }
+  return worstExit(exits);
+}
+
+/** Follows the transaction of each target that has one. A target's outcome is told before its dependents begin. */
+function follower({ client }: Context, reporter: BatchReporter, signal: AbortSignal) {
+  const following = new Map<string, Promise<void>>();
+  const ended = new Set<string>();
+  const follow = async (target: string, transaction: string): Promise<void> => {
+    for await (const followed of client.events({ transaction, signal })) {
+      if (followed.kind !== 'lost' && reporter.told(target, followed)) return;
+      // The daemon is gone, or the target was removed with its transactions. The batch has told the outcome.
+      if (followed.kind === 'lost' && ended.has(target)) return;
+    }
+  };
+  return async (batch: BatchAnswer): Promise<void> => {
+    reporter.show(batch);
+    for (const one of batch.targets) {
+      if (one.transaction !== null && !following.has(one.target))
+        following.set(one.target, follow(one.target, one.transaction));
+      if (one.state !== 'ended') continue;
+      ended.add(one.target);
+      await following.get(one.target);
+      reporter.ended(one);
+    }
+  };
+}

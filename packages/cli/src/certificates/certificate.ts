@@ -1,0 +1,109 @@
+import { type Answer, answered, type CertificateAnswer, declined } from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { renderRefusal } from '../render/refusal.ts';
+import { styleOf } from '../render/style.ts';
+import { dateTimeOf } from '../render/words.ts';
+import { issuedLine, renderCertificates } from './render.ts';
+
+const LOOK_MS = 250;
+
+/** `idunn certificate list [TARGET]`. */
+export async function certificateList(
+  environment: Environment,
+  target: string | undefined,
+  options: CommonOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.certificates(target), (value) => renderCertificates(value, style));
+}
+
+/** `idunn certificate renew NAME`. */
+export async function certificateRenew(
+  environment: Environment,
+  name: string,
+  options: CommonOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const begun = await context.client.renewCertificate(name);
+  if (!begun.ok) return refuse(environment, context.json, begun.refusal);
+  if (!context.json) environment.err.write(`Ordering a certificate for ${name}…\n`);
+  const ended = await afterOrder(context, begun.value, undefined, Number.POSITIVE_INFINITY);
+  if (!ended.ok) return refuse(environment, context.json, ended.refusal);
+  if (ended.value.failure !== null) {
+    refuse(environment, context.json, ended.value.failure);
+    return EXIT.failed;
+  }
+  if (context.json) printJson(environment, ended.value);
+  else printLines(environment.out, [issuedLine(ended.value, context.style)]);
+  return EXIT.done;
+}
+
+/**
+ * After a deployment: waits until each of the target's names has a certificate of the fleet's authority, or its order
+ * has failed. Answers the exit code. With `--json` it speaks on standard error: the outcome stays the last line.
+ */
+export async function awaitCertificates(context: Context, target: string, untilMs: number): Promise<number> {
+  const { environment, client, json } = context;
+  const listed = await client.certificates(target);
+  // A daemon of an earlier version has none.
+  if (!listed.ok) return EXIT.done;
+  const out = json ? environment.err : environment.out;
+  const { directory, certificates } = listed.value;
+  const authority = printable(directory ?? 'the authority');
+  let exit: number = EXIT.done;
+  for (const lacking of certificates.filter((one) => lackOf(one, directory) !== null)) {
+    if (lacking.ordering) out.write(`Waiting for a certificate for ${lacking.name} from ${authority}…\n`);
+    const ended = await afterOrder(context, lacking, target, untilMs);
+    if (!ended.ok || ended.value.ordering) {
+      environment.err.write(`No longer waiting; the order goes on. See: idunn certificate list ${target}\n`);
+      return exit === EXIT.done ? EXIT.going : exit;
+    }
+    const { name, failure, nextOrderAt } = ended.value;
+    const lack = lackOf(ended.value, directory);
+    if (lack === null) printLines(out, [issuedLine(ended.value, styleOf(environment, out))]);
+    else {
+      const again = nextOrderAt === null ? '' : ` The next order is at ${dateTimeOf(nextOrderAt)}.`;
+      const why = failure === null ? [] : renderRefusal(failure, styleOf(environment, environment.err));
+      printLines(environment.err, [`${target} is deployed, but ${name} ${lack}.${again}`, ...why]);
+      exit = EXIT.failed;
+    }
+  }
+  return exit;
+}
+
+/** What is wrong with a name's certificate. One of a former authority may be for trials, and trusted by nobody. */
+function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directory: string | null): string | null {
+  if (!valid) return 'has no valid certificate';
+  const from = issued?.directory ?? null;
+  const isReplaced = from !== null && directory !== null && from !== directory && (ordering || failure !== null);
+  return isReplaced ? `still has the certificate of ${printable(from)}` : null;
+}
+
+/** The name once its order has ended, or as it stands at `untilMs`. */
+async function afterOrder(
+  { environment, client }: Context,
+  first: CertificateAnswer,
+  target: string | undefined,
+  untilMs: number,
+): Promise<Answer<CertificateAnswer>> {
+  let now = first;
+  while (now.ordering && environment.nowMs() < untilMs) {
+    await pause(environment, LOOK_MS);
+    const listed = await client.certificates(target);
+    if (!listed.ok) return listed;
+    const found = listed.value.certificates.find(({ name }) => name === first.name);
+    if (found === undefined) {
+      return declined('certificate-unknown', `No running target asks for ${first.name} any more.`, 'Run idunn status.');
+    }
+    now = found;
+  }
+  return answered(now);
+}

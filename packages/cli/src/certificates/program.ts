@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { hostName, targetName } from '../program/arguments.ts';
+import type { Finish } from '../program/options.ts';
+
+export function certificateCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const certificate = idunn.command('certificate').description('list and renew the certificates obtained by ACME');
+  certificate
+    .command('list')
+    .description('show each host name with its expiry, its next order and its last failure')
+    .argument('[target]', 'only the names of this target', targetName)
+    .action(async (target: string | undefined, _options, command: Command) => {
+      const { certificateList } = await import('./certificate.ts');
+      finish(await certificateList(environment, target, command.optsWithGlobals()));
+    });
+  certificate
+    .command('renew')
+    .description('order a new certificate for a host name now, and wait for it')
+    .argument('<name>', 'a host name of a route', hostName)
+    .action(async (name: string, _options, command: Command) => {
+      const { certificateRenew } = await import('./certificate.ts');
+      finish(await certificateRenew(environment, name, command.optsWithGlobals()));
+    });
+}

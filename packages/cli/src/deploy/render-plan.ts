@@ -1,0 +1,262 @@
+import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
+import { openRequestsOf } from '../follow/requests.ts';
+import { graphRows } from '../graph/render.ts';
+import type { Style } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { bytes, duration, plural, short } from '../render/words.ts';
+import { policyRows } from '../rollouts/render.ts';
+import { credentialOf, secretOf } from '../secrets/render.ts';
+
+/** The origin of a commit that `--from` brought. */
+export const PUSHED = 'idunn:pushed';
+
+/** The plan for a person: what would run, on which grants, and how it would be moved. */
+export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
+  const { source } = plan;
+  const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
+  const rows: [string, string][] = [
+    ...(plan.machine === 'local'
+      ? []
+      : [['machine', `${plan.machine}: it builds, and the paths are there`] satisfies [string, string]]),
+    ['source', `${short(source.commit)}${from}`],
+    ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
+    ...(plan.package ? [['package', `${plan.package.digest}; no step runs here`] satisfies [string, string]] : []),
+    ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
+    ...plan.inputs.map((input): [string, string] => ['input', `${input.id} ${short(input.sha256)} ${input.url}`]),
+    ...plan.steps.map((step): [string, string] => [
+      step.stage,
+      `${step.id}: ${step.argv.join(' ')} (${step.profile}, at most ${duration(step.timeoutMs)})`,
+    ]),
+    ...plan.steps.flatMap(({ id, cache }): [string, string][] =>
+      cache === undefined ? [] : [['cache', `${id}: ${cacheOf(cache)}`]],
+    ),
+    ...plan.artifacts.map((artifact): [string, string] => [
+      'artifact',
+      `${artifact.id}: ${artifact.kind} ${artifact.path}`,
+    ]),
+    ...prebuiltRows(plan, short),
+    ...(plan.schema === 'idunn.plan/v1' ? serviceRows(plan) : siteRows(plan)),
+    ...policyRows(plan.policy),
+  ];
+  return [
+    `plan for ${style.bold(plan.target)}; nothing was touched`,
+    ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+  ];
+}
+
+function grantRows(plan: AnyPlanAnswer): [string, string][] {
+  return [
+    ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
+      secrets.map((secret): [string, string] => ['secret', `${secretOf(secret)}, for the steps of ${profile}`]),
+    ),
+    ...(plan.unasked ?? []).map((name): [string, string] => [
+      'not given',
+      `${name}: the binding has it, the recipe does not ask for it`,
+    ]),
+  ];
+}
+
+function serviceRows(plan: PlanAnswer): [string, string][] {
+  const { launch, state, route, deadlines } = plan;
+  return [
+    ['program', programOf(launch)],
+    ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
+    ...(launch.writable?.scratch ?? []).map((path): [string, string] => ['scratch', path]),
+    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
+    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
+    ...upcomingRows(plan),
+    ...(launch.compiled ?? []).map((one): [string, string] => ['compiled', `${packaged(one)}: ${one.args.join(' ')}`]),
+    ...(plan.contracts ?? []).map((one): [string, string] => ['contract', `${one.id}: ${one.kind} ${packaged(one)}`]),
+    ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
+    ...grantRows(plan),
+    ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
+    ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
+    ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
+    ...transitionRows(plan),
+    ...stateChangeRows(plan),
+    ['route', route === null ? 'none' : routeOf(route, plan.waits?.holdMs ?? route.holdMs)],
+    ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
+    ...graphRows(plan),
+    ['start', startOf(plan)],
+    ['health', healthOf(plan)],
+    ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal, plan)] satisfies [string, string]]),
+    ['rollout', `${rolloutOf(plan)}, handover within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
+  ];
+}
+
+function siteRows(plan: StaticPlanAnswer): [string, string][] {
+  const { artifact, releaseRoot, currentLink, carry, fallback, keepAssetsMs, dotfiles = [], headers = [] } = plan.site;
+  const served = `${currentLink}/${artifact}`;
+  const rows: ([string, string] | null)[] = [
+    ['releases', `in ${releaseRoot}; ${plan.retainReleases} are kept`],
+    ['serves', served],
+    carry === null ? null : ['carries', `${carry.source} as ${carry.destination}`],
+    fallback === null ? null : ['fallback', `${fallback}, for a page that has no file`],
+    dotfiles.length === 0 ? null : ['dotfiles', `${dotfiles.join(', ')} served`],
+    ...headers.map(({ path, values }): [string, string] => ['headers', `${path}: ${Object.keys(values).join(', ')}`]),
+    ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
+    plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a flip`],
+  ];
+  return [...grantRows(plan), ...rows.filter((row) => row !== null)];
+}
+
+const HOUR_MS = 3_600_000;
+const longTime = (ms: number): string => (ms % HOUR_MS === 0 ? `${ms / HOUR_MS} h` : duration(ms));
+
+/** Who brought each artifact of a target that is never built here. */
+export function prebuiltRows(
+  { prebuilt, artifacts, source }: AnyPlanAnswer,
+  shown: (digest: string) => string,
+): [string, string][] {
+  return artifacts.flatMap(({ id, from }): [string, string][] => {
+    if (prebuilt === undefined || from !== undefined) return [];
+    const one = prebuilt.artifacts.find((brought) => brought.id === id);
+    const build = source.authorization?.build ?? null;
+    if (prebuilt.artifacts.length === 0 && build !== null) {
+      return [['prebuilt', `${id}: taken from the authorized build ${shown(build)}; not built here`]];
+    }
+    if (one === undefined) return [['prebuilt', `${id}: not brought; idunn up needs --artifact ${id}=…`]];
+    const way = one.url === null ? `uploaded by ${one.broughtBy}` : `from ${one.url}, named by ${one.broughtBy}`;
+    return [['prebuilt', `${id}: ${shown(one.sha256)} ${way}; not built by Idunn`]];
+  });
+}
+
+const cacheOf = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>
+  `makes ${outputs.join(', ')} from ${inputs.join(', ') || 'no file'}; reused while nothing of it changes`;
+
+const rolloutOf = ({ rollout }: PlanAnswer): string =>
+  rollout.strategy === 'stop-then-start' ? `${rollout.strategy} (${rollout.reason})` : rollout.strategy;
+
+type Interpreter = Extract<PlanAnswer['launch']['program'], { kind: 'interpreter' }>;
+
+const interpreterOf = (program: Interpreter): string =>
+  program.origin === 'host' ? `${program.path} (host)` : 'the sealed interpreter';
+
+/** How the program meets its lease, which says what a deployment costs. */
+export function startOf({ health, state }: PlanAnswer): string {
+  if (health.kind === 'idunn') return 'embedded: it compares its lease with every write';
+  return state === null
+    ? 'overlapping: old and new run side by side'
+    : 'gated: it starts after the old process has exited';
+}
+
+function healthOf({ health }: PlanAnswer): string {
+  if (health.kind === 'idunn') return `its own signed presence${health.path === null ? '' : `, and ${health.path}`}`;
+  const { probe, intervalMs, timeoutMs, successes, failures } = health;
+  const asked = {
+    http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${probe.statuses.join(' or ')}` : ''),
+    tcp: () => 'a connection is accepted',
+    command: () => 'a probe command exits with 0',
+  }[probe.kind]();
+  return (
+    `${asked}, probed every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
+    `in a row, unhealthy after ${failures}`
+  );
+}
+
+const rehearsalOf = (
+  { timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>,
+  { waits }: PlanAnswer,
+): string =>
+  `on a copy of the state of at most ${bytes(copyLimitBytes)}, ` +
+  `healthy within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
+  (network ? ', with the network' : '');
+
+function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
+  const { id, args, schedule, overlap, timeoutMs } = job;
+  const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
+  const when = `at ${schedule.cron} (${schedule.timeZone}), overlap ${overlap}, for at most ${duration(timeoutMs)}`;
+  return `${id}: ${programOf(job)}${words}; ${when}`;
+}
+
+/** By the clocks of the schedule's zone, and with the weekday: that is how the user wrote it. */
+export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [string, string][] =>
+  upcoming.map(({ job, cron, timeZone, times }) => {
+    const local = times.map((time) => {
+      const weekday = new Date(time).toLocaleString('en-US', { timeZone, weekday: 'short' });
+      return `${weekday} ${new Date(time).toLocaleString('sv-SE', { timeZone }).replace(/:00$/, '')}`;
+    });
+    const next = `${local.join(', ')} (${timeZone})`;
+    return job === null ? ['backup', `at ${cron}; next ${next}`] : ['next runs', `${job}: ${next}`];
+  });
+
+function transitionRows({ transition }: PlanAnswer): [string, string][] {
+  if (transition === undefined) return [];
+  const { kind, migrations, everyRelease, permitsIrreversible } = transition;
+  const rows = migrations.map(({ from, to, run, reversible, timeoutMs }, place): [string, string] => {
+    const isStanding = place === everyRelease;
+    const when = isStanding ? 'every new release' : `${from.join(' or ')} to ${to}`;
+    if (!isStanding && kind !== 'migrate') return ['migration', `${when}: not permitted (state.transition)`];
+    if (!reversible && !permitsIrreversible) return ['migration', `${when}: not permitted (state.irreversible_cut)`];
+    const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
+    const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
+    if (isStanding && transition.releaseCommand === true) return ['release command', `a backup, then ${how}`];
+    return ['migration', `${when}: a backup, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
+  });
+  return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
+}
+
+/** What this deployment would do to the state as it is now. */
+export function stateChangeRows(plan: Pick<PlanAnswer, 'stateChange' | 'transition'>): [string, string][] {
+  const { stateChange, transition } = plan;
+  if (stateChange === undefined) return [];
+  const { migration, refusal } = stateChange;
+  if (refusal !== null) return [['this time', `refused, ${refusal.code}: ${refusal.reason} ${refusal.remedy}`]];
+  if (migration === null) return [['this time', 'no migration runs']];
+  const { kind, from, to, migrations } = migration;
+  if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
+  const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
+  if (isCommand) return [['this time', 'a backup, then the release command']];
+  const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
+  return [['this time', `a backup, then ${plural(migrations.length, 'migration')} ${schemas}`]];
+}
+
+function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
+  const { name, args, settleMs, onExit } = companion;
+  const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
+  const restarted = onExit === 'restart-target' ? 'the target' : 'it alone';
+  return `${name}: ${programOf(companion)}${words}; must run ${duration(settleMs)}; if it ends, ${restarted} restarts`;
+}
+
+export function programOf({ program, becomes }: Pick<PlanAnswer['launch'], 'program' | 'becomes'>): string {
+  return becomes === undefined ? startedBy(program) : `${startedBy(program)}, which turns into ${startedBy(becomes)}`;
+}
+
+type Word = PlanAnswer['launch']['args'][number];
+
+/** A word as a person writes it, its slots in braces. */
+export function wordOf(word: Word): string {
+  if ('parts' in word) return word.parts.map(wordOf).join('');
+  return 'literal' in word ? word.literal : `{${word.slot}}`;
+}
+
+function startedBy(program: PlanAnswer['launch']['program']): string {
+  if (program.kind === 'artifact') return packaged(program);
+  if (program.kind === 'image') {
+    const { image, entrypoint } = program;
+    const named = typeof image === 'string' ? `image ${image}` : `the image in artifact ${image.artifact}`;
+    return entrypoint === undefined ? named : `${entrypoint.join(' ')} of ${named}`;
+  }
+  const { args = [], module } = program;
+  const own = [...args, ...(module === undefined ? [] : [{ literal: module }])].map(wordOf);
+  return `${[interpreterOf(program), ...own].join(' ')} runs ${packaged(program.entry)}`;
+}
+
+/** An artifact that is one file has no paths. */
+const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
+  path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
+
+function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
+  const { name, listen, prefixes, stripPrefix, sticky, serviceProtocol, tls, limits = {} } = route;
+  return [
+    `${name} on ${listen.host}:${listen.port}`,
+    ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
+    ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
+    `holds at most ${duration(holdMs)}`,
+    ...(tls?.acme === true ? ['certificates by ACME'] : []),
+    ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),
+    ...(limits.bodyBytes === undefined ? [] : [`bodies up to ${bytes(limits.bodyBytes)}`]),
+    ...(limits.firstByteMs === undefined ? [] : [`first byte within ${duration(limits.firstByteMs)}`]),
+    ...(limits.connections === undefined ? [] : [`at most ${plural(limits.connections, 'connection')}`]),
+  ].join(', ');
+}

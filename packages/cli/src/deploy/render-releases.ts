@@ -1,0 +1,33 @@
+import type { Releases } from '@idunn/client';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { dateTimeOf, short } from '../render/words.ts';
+
+/** One line for each release, then the reason for each that a rollback would refuse. */
+export function renderReleases({ target, releases }: Releases, style: Style): string[] {
+  if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
+  const rows = releases.map(({ directory, build, commit, release, admittedAt, actor, reason, role, refusal }) => [
+    ...(directory === undefined ? [] : [directory]),
+    short(build),
+    short(commit),
+    short(release),
+    dateTimeOf(admittedAt),
+    printable(actor ?? 'unknown'),
+    [role === 'admitted' ? style.good(role) : role, ...(refusal === null ? [] : [style.bad(refusal.code)])].join(', '),
+    printable(reason ?? ''),
+  ]);
+  const reasons = releases.flatMap(({ directory, release, refusal }) =>
+    refusal === null
+      ? []
+      : [
+          `No rollback to ${directory ?? short(release)}: ${printable(refusal.reason)}`,
+          `  ${printable(refusal.remedy)}`,
+        ],
+  );
+  const first = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
+  const heads = [...first, 'BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) =>
+    style.dim(head),
+  );
+  return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...(reasons.length === 0 ? [] : ['', ...reasons])];
+}

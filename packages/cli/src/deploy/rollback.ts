@@ -1,0 +1,29 @@
+import type { Digest } from '@idunn/kernel';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { run } from '../follow/submit.ts';
+import { renderReleases } from './render-releases.ts';
+import type { OperationOptions } from './restart.ts';
+
+export interface RollbackOptions extends OperationOptions {
+  readonly to?: string;
+  readonly allowBreaking?: Digest;
+}
+
+/** `idunn rollback TARGET [--to BUILD]`. */
+export async function rollback(environment: Environment, target: string, options: RollbackOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const operationId = options.operationId ?? environment.freshId('op');
+  const { to = null, allowBreaking } = options;
+  const request = { kind: 'rollback', operationId, target, to, ...(allowBreaking && { allowBreaking }) } as const;
+  return run(opened.value, request, options);
+}
+
+/** `idunn release list TARGET`. */
+export async function listReleases(environment: Environment, target: string, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.releases(target), (value) => renderReleases(value, style));
+}

@@ -1,0 +1,56 @@
+import type { CommandRequest, RefusalAnswer } from '@idunn/client';
+import type { Digest } from '@idunn/kernel';
+import { type CommonOptions, openContext, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { offerDaemon } from '../fleet/offer-daemon.ts';
+import type { FollowOptions } from '../follow/follow.ts';
+import { reject, run } from '../follow/submit.ts';
+import type { ArtifactWord } from './artifact-option.ts';
+import { broughtArtifacts } from './artifacts.ts';
+import { push } from './push.ts';
+
+export interface UpOptions extends CommonOptions, FollowOptions {
+  readonly ref?: string;
+  readonly from?: string;
+  readonly operationId?: string;
+  /** `false` with `--no-cache`. */
+  readonly cache?: boolean;
+  readonly newState?: true;
+  readonly allowBreaking?: Digest;
+  readonly artifact?: readonly ArtifactWord[];
+}
+
+/** `idunn up TARGET`. With `--from` it names the commit that was pushed: another push meanwhile changes nothing. */
+export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const noDaemon = await offerDaemon(context, options);
+  if (noDaemon !== null) return reject(context, target, noDaemon);
+  const { from, artifact, operationId = environment.freshId('op') } = options;
+  const pushed = from === undefined ? null : await push(context, target, { ...options, from });
+  if (pushed?.ok === false) return reject(context, target, pushed.refusal);
+  const brought = artifact === undefined ? null : await broughtArtifacts(context, artifact, target);
+  if (brought?.ok === false) return reject(context, target, brought.refusal);
+  const asked = { target, ref: pushed?.value ?? options.ref ?? null, ...(brought && { artifacts: brought.value }) };
+  const request: CommandRequest = {
+    kind: 'up',
+    operationId,
+    ...asked,
+    ...(options.cache === false && { noCache: true }),
+    ...(options.newState && { newState: true }),
+    ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
+  };
+  // A batch carries no allowance and no new state, so the providers are deployed first.
+  if (options.allowBreaking !== undefined || options.newState) return run(context, request, options);
+  const withProviders = async (alone: RefusalAnswer): Promise<number> => {
+    const { runBatch } = await import('../batches/batch.ts');
+    return runBatch(
+      context,
+      { kind: 'up', title: `up ${target}`, targets: [asked] },
+      { ...options, operationId },
+      alone,
+    );
+  };
+  return run(context, request, options, { 'providers-needed': withProviders });
+}

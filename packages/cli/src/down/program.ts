@@ -1,0 +1,73 @@
+import { type Command, Option } from 'commander';
+import { isSeveral, more, parallel } from '../batches/program.ts';
+import type { Environment } from '../edge/environment.ts';
+import { backupPath, replicaCount, subjectName, targetName } from '../program/arguments.ts';
+import { type Finish, plain, reason, withCommandOptions } from '../program/options.ts';
+
+/** The commands that scale or end a service, or end a fleet. */
+export function downCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  withCommandOptions(
+    idunn
+      .command('scale')
+      .description('run a target without state as so many replicas behind its route')
+      .argument('<target>', 'a target', targetName)
+      .argument(
+        '<replicas>',
+        'how many; it holds until a deployment finds the binding’s replicas changed',
+        replicaCount,
+      ),
+  ).action(async (target: string, replicas: number, _options, command: Command) => {
+    const { scale } = await import('./scale.ts');
+    finish(await scale(environment, target, replicas, command.optsWithGlobals()));
+  });
+  withCommandOptions(
+    idunn
+      .command('down')
+      .description('drain and stop a target until the next up; its state is kept')
+      .argument('<target-or-profile>', 'a target, or profile:NAME; dependents go first', subjectName)
+      .addArgument(more)
+      .addOption(parallel),
+  ).action(async (first: string, others: string[], _options, command: Command) => {
+    const subjects = [first, ...others];
+    if (isSeveral(subjects)) {
+      const { batchCommand } = await import('../batches/batch.ts');
+      return finish(await batchCommand(environment, 'down', subjects, command.optsWithGlobals()));
+    }
+    const { down } = await import('./down.ts');
+    finish(await down(environment, first, command.optsWithGlobals()));
+  });
+  withCommandOptions(
+    idunn
+      .command('remove')
+      .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')
+      .argument('<target>', 'a target', targetName)
+      .option('--confirm <name>', 'the target’s name, instead of typing it')
+      .option('--delete-state', 'also delete the stores of its state')
+      .option('--backup', 'take it down and back up its state first')
+      .option('--no-backup', 'do not offer a backup')
+      .addOption(
+        new Option('--backup-to <file>', 'like --backup, to this file or directory')
+          .argParser(backupPath)
+          .conflicts('backup'),
+      ),
+  ).action(async (target: string, _options, command: Command) => {
+    const { remove } = await import('../removal/remove.ts');
+    finish(await remove(environment, target, command.optsWithGlobals()));
+  });
+  const fleet = idunn.command('fleet').description('end the whole fleet, with its daemon and helpers');
+  for (const [verb, what] of [
+    ['down', 'take every target down, then end the observer, the helpers and the daemon'],
+    ['remove', 'remove every target, end the fleet and delete Idunn’s files; states and backups stay'],
+  ] as const) {
+    const ending = fleet
+      .command(verb)
+      .description(what)
+      .addOption(reason)
+      .addOption(plain)
+      .action(async (_options, command: Command) => {
+        const { endFleet } = await import('../fleet/fleet.ts');
+        finish(await endFleet(environment, verb, command.optsWithGlobals()));
+      });
+    if (verb === 'remove') ending.option('--confirm <name>', 'the fleet’s id, instead of typing it');
+  }
+}

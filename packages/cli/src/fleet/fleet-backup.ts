@@ -1,0 +1,96 @@
+import { join, resolve } from 'node:path';
+import { type Answer, answered, checkFleetTrusted, locateFleet } from '@idunn/client';
+import { maintain, makeOwnDirectory } from '@idunn/install/system';
+import type { BackupOptions } from '../backups/backup.ts';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { styleOf } from '../render/style.ts';
+import { renderFleetBackup, renderFleetRestore } from './render-backup.ts';
+
+/** `idunn backup --fleet`: with or without a daemon. One that runs enters it in the history. */
+export async function backUpFleet(environment: Environment, options: BackupOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  const { to, verify, reason, json = false } = options;
+  // The machine that keeps the file need not have a fleet.
+  if (verify !== undefined && !opened.ok && opened.refusal.code === 'fleet-not-found') {
+    return verifyFile(environment, environment.home, verify, json);
+  }
+  if (!opened.ok) return refuse(environment, json, opened.refusal);
+  const { located, client, style, server } = opened.value;
+  if (server !== undefined) {
+    const remedy = 'Run idunn backup --fleet on the server.';
+    return refuse(environment, json, {
+      code: 'command-not-remote',
+      reason: 'a fleet is backed up from its files',
+      remedy,
+    });
+  }
+  if (verify !== undefined) return verifyFile(environment, located.directory, verify, json);
+  const place = to === undefined ? null : `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}`;
+  const taken = await maintain(located.directory, 'backup', { to: place, reason: reason ?? null });
+  if (taken.ok) {
+    const { file, bytes, digest } = taken.value;
+    await client.recordMaintenance({
+      kind: 'backup.taken',
+      file,
+      bytes,
+      digest,
+      ...(reason === undefined ? {} : { reason }),
+    });
+  }
+  return show(opened.value, Promise.resolve(taken), (value) => renderFleetBackup('backed up', value, style));
+}
+
+/** Unpacks the file in `directory`, for a moment. */
+async function verifyFile(environment: Environment, directory: string, file: string, json: boolean): Promise<number> {
+  const verified = await maintain(directory, 'verify', { file: resolve(environment.directory, file) });
+  if (!verified.ok) return refuse(environment, json, verified.refusal);
+  if (json) printJson(environment, verified.value);
+  else
+    printLines(environment.out, renderFleetBackup('verified', verified.value, styleOf(environment, environment.out)));
+  return EXIT.done;
+}
+
+export interface RestoreFleetOptions extends CommonOptions {
+  readonly from: string;
+  readonly confirm?: string;
+  readonly reason?: string;
+}
+
+const END_FIRST = 'End the daemon first: idunn fleet down if it has nothing to keep, else SIGTERM or systemctl stop.';
+
+/** `idunn restore --fleet --from FILE`: needs no fleet, and starts nothing. */
+export async function restoreFleet(environment: Environment, options: RestoreFleetOptions): Promise<number> {
+  const { json = false, from, confirm = null, reason = null } = options;
+  const directory = await fleetDirectory(environment, options.fleet);
+  if (!directory.ok) return refuse(environment, json, directory.refusal);
+  const restored = await maintain(directory.value, 'restore', {
+    file: resolve(environment.directory, from),
+    confirm,
+    reason,
+  });
+  if (!restored.ok) {
+    const { refusal } = restored;
+    return refuse(environment, json, refusal.code === 'store-locked' ? { ...refusal, remedy: END_FIRST } : refusal);
+  }
+  if (json) printJson(environment, restored.value);
+  else printLines(environment.out, renderFleetRestore(restored.value, styleOf(environment, environment.out)));
+  return EXIT.done;
+}
+
+/** The directory that is named, else the fleet that is found, else the place where one would be found. It is made. */
+export async function fleetDirectory(environment: Environment, option: string | undefined): Promise<Answer<string>> {
+  const { directory, home, root } = environment;
+  const variable = (name: string): string | undefined => environment.variable(name);
+  const found = await locateFleet({ option, directory, home, variable });
+  if (found.ok) return answered(found.value.directory);
+  if (found.refusal.code !== 'fleet-not-found') return found;
+  const usual = root ? '/etc/idunn' : join(variable('XDG_CONFIG_HOME') ?? join(home, '.config'), 'idunn');
+  const place = resolve(directory, option ?? (variable('IDUNN_FLEET') || usual));
+  const trusted = await checkFleetTrusted(place);
+  if (!trusted.ok) return trusted;
+  await makeOwnDirectory(place);
+  return answered(place);
+}

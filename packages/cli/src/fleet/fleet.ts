@@ -1,0 +1,182 @@
+import { type FleetEnding, fleetIdIn, OBSERVER, type Status } from '@idunn/client';
+import { applyChanges, removeUnit, unitState } from '@idunn/install/setup';
+import { installedUnit, isRunning, removeFleetFiles } from '@idunn/install/system';
+import { runBatch } from '../batches/batch.ts';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { startDaemon } from '../edge/start-daemon.ts';
+import { EXIT } from '../exit.ts';
+import type { FollowOptions } from '../follow/follow.ts';
+import { type Leftover, renderLeftovers } from '../removal/render.ts';
+import { confirmName } from '../render/confirm.ts';
+import { printJson, printLines } from '../render/print.ts';
+
+export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'plain' | 'reason'> {
+  readonly confirm?: string;
+}
+
+/** The router lets open requests end before it exits. */
+const EXIT_LIMIT_MS = 60_000;
+const LOOK_MS = 25;
+
+/** `idunn fleet down` and `idunn fleet remove`. Both can be repeated after an interruption. */
+export async function endFleet(
+  environment: Environment,
+  verb: 'down' | 'remove',
+  options: EndFleetOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const { client, located, json } = context;
+  const end = verb === 'down' ? fleetDown : fleetRemove;
+  const status = await client.status();
+  if (status.ok) return end(context, status.value, options);
+  if (status.refusal.code !== 'daemon-unreachable') return refuse(environment, json, status.refusal);
+  // Only a daemon can stop the services and record it. None is started for a removal that is not confirmed.
+  const confirm = (await fleetIdIn(located.directory)) ?? '';
+  const unconfirmed = verb === 'remove' ? await confirmRemoval(context, confirm, [], options) : null;
+  if (unconfirmed !== null) return unconfirmed;
+  environment.err.write('No daemon runs; starting one to end the fleet.\n');
+  const started = await startDaemon(context);
+  const now = started.ok ? await client.status() : started;
+  return now.ok ? end(context, now.value, { ...options, confirm }) : refuse(environment, json, now.refusal);
+}
+
+function confirmRemoval(
+  context: Context,
+  name: string,
+  details: readonly string[],
+  { confirm }: EndFleetOptions,
+): Promise<number | null> {
+  const warning = [
+    `This removes every target of ${name}, ends its daemon and helpers, and deletes its history, keys, stored secrets,`,
+    'releases, caches and logs. States, backups, fleet.toml and the bindings stay.',
+    ...details,
+  ];
+  return confirmName(context, { name, command: 'idunn fleet remove', warning }, confirm);
+}
+
+async function fleetDown(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
+  const { environment, json } = context;
+  const { machine, services = [] } = status.region ?? {};
+  const isAway = (target: string): boolean => services.some((one) => one.service === target && one.home !== machine);
+  const running = status.targets.filter(
+    ({ target, health }) => target !== OBSERVER && health !== 'never-run' && !isAway(target),
+  );
+  const own = services.filter(({ home, wanted }) => home === machine && wanted !== 'down').map((one) => one.service);
+  if (own.length > 0) {
+    const instead = `idunn drain ${machine} beforehand would have moved them`;
+    environment.err.write(`No other machine of the region starts ${own.join(', ')} once down; ${instead}.\n`);
+  }
+  const code = await endTargets(
+    context,
+    status,
+    'down',
+    running.map(({ target }) => target),
+    options,
+  );
+  if (code !== EXIT.done) return code;
+  const ended = await stopPrograms(context, false, options);
+  if (typeof ended === 'number') return ended;
+  const back = 'idunn daemon --detach starts the daemon again, and idunn up TARGET each target.';
+  if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves: null });
+  else printLines(environment.out, [`The fleet ${ended.fleet} is down: ${exited(ended)}.`, back]);
+  return EXIT.done;
+}
+
+async function fleetRemove(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
+  const { environment, json, client, located, directories } = context;
+  if (status.region !== undefined) {
+    const { name, machine } = status.region;
+    return refuse(environment, json, {
+      code: 'region-joined-already',
+      reason: `this machine is a member of the region ${name}; nothing was removed`,
+      remedy: `Run idunn drain ${machine}, or remove its services, and then idunn region leave.`,
+    });
+  }
+  const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
+  const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
+  for (const target of targets) {
+    const removal = await client.removal(target, { deleteState: false });
+    if (!removal.ok) return refuse(environment, json, removal.refusal);
+    kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
+  }
+  const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
+  const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
+  if (unconfirmed !== null) return unconfirmed;
+  const code = await endTargets(context, status, 'remove', targets, options);
+  if (code !== EXIT.done) return code;
+  const ended = await stopPrograms(context, true, options);
+  if (typeof ended === 'number') return ended;
+  // The unit starts a copy of Idunn that is deleted next.
+  const unit = await installedUnit(environment, located.directory);
+  if (unit !== null) {
+    const changes = removeUnit({ unit, written: '', state: await unitState(unit) });
+    const removed = await applyChanges({ ...context, unit }, changes);
+    if (!removed.ok) return refuse(environment, json, removed.refusal);
+    environment.err.write(`Deleted ${unit.file}; idunn setup --remove undoes the rest of the setup.\n`);
+  }
+  const rest = (await removeFleetFiles(directories)).filter((path) => !kept.some((one) => one.path === path));
+  const leaves = [...kept, ...rest.map((path) => leftoverAt(context, path))];
+  const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;
+  if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
+  else printLines(environment.out, renderLeftovers(head, leaves));
+  return EXIT.done;
+}
+
+async function endTargets(
+  context: Context,
+  { batches = [] }: Status,
+  kind: 'down' | 'remove',
+  names: readonly string[],
+  options: EndFleetOptions,
+): Promise<number> {
+  // They would start targets again, now or under the next daemon.
+  for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
+    const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);
+    if (cancelled.ok) printLines(context.environment.err, [`Cancelled ${id}: ${title}.`]);
+  }
+  if (names.length === 0) return EXIT.done;
+  const targets = names.map((target) => ({ target, ref: null }));
+  return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
+}
+
+const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'backups', 'steward-freeze']);
+
+const leftoverAt = ({ directories }: Context, path: string): Leftover => ({
+  what: path === `${directories.state}/backups` ? 'backups' : 'other',
+  path,
+});
+
+const exited = ({ processes }: FleetEnding): string => `observer, ${Object.keys(processes).join(', ')} have exited`;
+
+/** Has the daemon end its helpers and itself, and sees each gone. Answers an exit code if that fails. */
+async function stopPrograms(
+  context: Context,
+  removed: boolean,
+  { reason }: EndFleetOptions,
+): Promise<FleetEnding | number> {
+  const { environment, json, client } = context;
+  const ending = await client.endFleet({ removed, ...(reason === undefined ? {} : { reason }) });
+  if (!ending.ok) {
+    refuse(environment, json, ending.refusal);
+    return EXIT.failed;
+  }
+  let looks = EXIT_LIMIT_MS / LOOK_MS;
+  for (const [name, pid] of Object.entries(ending.value.processes)) {
+    for (; await isRunning(pid); looks -= 1) {
+      if (looks === 0) {
+        const why = `the ${name} was asked to exit, and still runs as process ${pid}`;
+        refuse(environment, json, {
+          code: 'fleet-not-down',
+          reason: why,
+          remedy: `End process ${pid}, and run this again.`,
+        });
+        return EXIT.failed;
+      }
+      await new Promise<void>((resolve) => void environment.after(LOOK_MS, resolve));
+    }
+  }
+  return ending.value;
+}

@@ -1,0 +1,160 @@
+import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
+import { shellQuoted } from '@idunn/install/shell';
+import { type Context } from '../context.ts';
+import type { PreconditionOptions } from '../program/preconditions.ts';
+import { printJson } from '../render/print.ts';
+import { duration } from '../render/words.ts';
+import { followRollout } from '../rollouts/follow-rollout.ts';
+import { unmeasured } from './outcome-line.ts';
+import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';
+
+export interface FollowOptions extends PreconditionOptions {
+  /** Why the command is given. */
+  readonly reason?: string;
+  /** Return once the command is durable, without looking on. */
+  readonly detach?: boolean;
+  /** Look on for at most so many seconds. */
+  readonly timeout?: number;
+  /** Plain lines also on a terminal. */
+  readonly plain?: boolean;
+  /** On a terminal, every phase instead of the stages. */
+  readonly verbose?: boolean;
+}
+
+/** How long a daemon that is gone is asked for again before we stop looking on. */
+export const GIVE_UP_MS = 60_000;
+
+/** The commands that start a release. The others have only a few phases, which are shown as they are. */
+const HAS_STAGES: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
+
+export function reportKindOf({ json, environment }: Context, options: FollowOptions, command: string): ReportKind {
+  if (json) return 'json';
+  if (!environment.out.terminal || options.plain === true) return 'plain';
+  return HAS_STAGES.has(command) && options.verbose !== true ? 'stages' : 'live';
+}
+
+/** A command that was recorded, and the transaction that it began or is about. */
+export interface Taken {
+  readonly request: CommandRequest;
+  readonly target: string;
+  readonly transaction: string;
+}
+
+/**
+ * Shows the transaction until it ends, we are interrupted, or the time is up. The command is durable in the daemon:
+ * looking away never stops it, and the answer is then `waiting`.
+ */
+export async function followTransaction(
+  context: Context,
+  taken: Taken,
+  options: FollowOptions,
+): Promise<OutcomeNameAnswer> {
+  const { environment, client } = context;
+  const { target, transaction } = taken;
+  if (options.detach === true) return leave(context, taken, 'detached');
+  const stop = new AbortController();
+  let because: Leaving = 'interrupted';
+  const leaveFor = (reason: Leaving): void => {
+    because = reason;
+    stop.abort();
+  };
+  const forget = environment.onInterrupt(() => leaveFor('interrupted'));
+  const endTimeout =
+    options.timeout === undefined
+      ? () => undefined
+      : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
+  const { kind } = taken.request;
+  const reporter = reporterFor(reportKindOf(context, options, kind), environment, target, transaction, kind);
+  const endRollout = followRollout(context, reporter);
+  const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
+  let endGiveUp: (() => void) | null = null;
+  try {
+    for await (const followed of client.events({ transaction, signal: stop.signal })) {
+      reporter.told(followed);
+      if (followed.kind === 'lost') endGiveUp ??= environment.after(GIVE_UP_MS, giveUp);
+      else {
+        endGiveUp?.();
+        endGiveUp = null;
+      }
+      if (ended(reporter, followed)) return ended(reporter, followed)?.outcome ?? 'waiting';
+    }
+  } finally {
+    endRollout();
+    reporter.end();
+    forget();
+    endTimeout();
+    endGiveUp?.();
+  }
+  return leave(context, taken, because);
+}
+
+const ended = ({ progress }: Reporter, followed: Followed): OutcomeEvent | null =>
+  followed.kind === 'lost' ? null : progress.outcome;
+
+export type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone' | 'server-gone';
+
+function leave(
+  { environment, json, server, located }: Context,
+  { request, target, transaction }: Taken,
+  because: Leaving,
+): OutcomeNameAnswer {
+  const about = 'target' in request ? target : transaction;
+  const idunn =
+    server?.idunn ?? (located.by === '--socket' ? `idunn --socket ${shellQuoted(located.directory)}` : 'idunn');
+  const { expect } = request;
+  const seen = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
+  const again = `${request.kind} ${about}${choiceOf(request)}${seen} --operation-id ${request.operationId}`;
+  if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
+  else {
+    environment.err.write(
+      `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
+        (because === 'server-gone' ? `  last try:    ${server?.whyDown()?.reason}\n` : '') +
+        (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
+        `  look again:  ${idunn} ${again}\n` +
+        `  or:          ${idunn} status --watch\n`,
+    );
+  }
+  return 'waiting';
+}
+
+/** A repeat must be the same request. */
+function choiceOf(request: CommandRequest): string {
+  const allowed = 'allowBreaking' in request ? ` --allow-breaking ${request.allowBreaking}` : '';
+  if (request.kind === 'up') {
+    const { ref, artifacts = [], noCache, newState } = request;
+    const brought = artifacts.map(({ id, url, sha256 }) =>
+      url === null ? `${id}=${sha256}` : shellQuoted(`${id}=${url}#${sha256.replace(':', '=')}`),
+    );
+    return [
+      ref === null ? '' : ` --ref ${ref}`,
+      ...brought.map((word) => ` --artifact ${word}`),
+      noCache === true ? ' --no-cache' : '',
+      newState === true ? ' --new-state' : '',
+      allowed,
+    ].join('');
+  }
+  if (request.kind === 'scale') return ` ${request.replicas}`;
+  if (request.kind === 'restore') return ` --from ${shellQuoted(request.file)}`;
+  if (request.kind === 'remove') {
+    return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;
+  }
+  return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}${allowed}` : allowed;
+}
+
+export function sentenceOf(because: Leaving): string {
+  switch (because) {
+    case 'detached':
+      return 'The command is recorded.';
+    case 'interrupted':
+      return 'No longer following; nothing was stopped.';
+    case 'timeout':
+      return 'Timed out while following (--timeout); nothing was stopped.';
+    case 'daemon-gone':
+      return `The daemon has not answered for ${duration(GIVE_UP_MS)}; the next one resumes the work.`;
+    case 'server-gone':
+      return `The server has not been reached for ${duration(GIVE_UP_MS)}; nothing was stopped.`;
+  }
+}
+
+const stillGoing = (target: string, transaction: string, nowMs: number): OutcomeLine =>
+  unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, nowMs);

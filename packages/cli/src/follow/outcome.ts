@@ -1,0 +1,114 @@
+import type { CommandRequest, OutcomeEvent } from '@idunn/client';
+import { replicasHeadline } from '../down/render-replicas.ts';
+import { printable } from '../render/print.ts';
+import { renderRefusal } from '../render/refusal.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { duration, plural, short } from '../render/words.ts';
+import { siteHeadline } from '../status/render-site.ts';
+import { migrationOutcome } from './migration.ts';
+import { failedRequestLines, failedRequests } from './requests.ts';
+
+/** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
+export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
+  const reason = [
+    ...warningLines(event, style),
+    ...(event.refusal === null ? [] : renderRefusal(event.refusal, style)),
+  ];
+  const ofReplicas = replicasHeadline(event, style, request);
+  if (ofReplicas !== null) return [ofReplicas, ...reason];
+  const ofSite = siteHeadline(event, style, request);
+  if (ofSite !== null) return [ofSite, ...reason];
+  if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
+  const first = endHeadline(event, style, request) ?? headline(event, style);
+  return [first, ...failedRequestLines(event), ...migrationOutcome(event), ...reason];
+}
+
+export const warningLines = ({ warnings = [] }: Pick<OutcomeEvent, 'warnings'>, style: Style): string[] =>
+  warnings.flatMap((warning) =>
+    warning.split('\n').map((line, index) => `${index === 0 ? `${style.note('warning:')} ` : ''}${printable(line)}`),
+  );
+
+/** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */
+function endHeadline(
+  { outcome, target, durationMs }: OutcomeEvent,
+  style: Style,
+  request?: CommandRequest['kind'],
+): string | null {
+  const start = `${style.good(`${signsOf(style).yes} ${outcome}:`)} ${style.bold(target)}`;
+  if (request === 'remove' && outcome === 'done') return `${start} is removed after ${duration(durationMs)}.`;
+  if (request !== 'down') return null;
+  const back = `idunn up ${target} starts it again.`;
+  if (outcome === 'done') return `${start} is down after ${duration(durationMs)}, and its state is kept; ${back}`;
+  return outcome === 'unchanged' ? `${start} was down already; ${back}` : null;
+}
+
+function restoreHeadline({ outcome, target, incarnation, durationMs }: OutcomeEvent, style: Style): string | null {
+  const signs = signsOf(style);
+  const state = `the state of ${style.bold(target)}`;
+  if (outcome === 'aborted' || outcome === 'cancelled') {
+    const back = outcome === 'aborted' && incarnation !== null ? ', and Idunn starts it again' : '';
+    return `${style.bad(`${signs.no} ${outcome}:`)} ${state} is as it was before${back}.`;
+  }
+  if (outcome !== 'done') return null;
+  const next = incarnation === null ? `idunn up ${target} starts it` : 'Idunn starts it again';
+  return `${style.good(`${signs.yes} done:`)} ${state} is restored after ${duration(durationMs)}; ${next}.`;
+}
+
+function headline(event: OutcomeEvent, style: Style): string {
+  const signs = signsOf(style);
+  const target = style.bold(event.target);
+  const build = event.revision === null ? '' : ` at ${short(event.revision)}`;
+  const took = duration(event.durationMs);
+  const good =
+    failedRequests(event) > 0 ? style.note(`! ${event.outcome}:`) : style.good(`${signs.yes} ${event.outcome}:`);
+  const bad = style.bad(`${signs.no} ${event.outcome}:`);
+  switch (event.outcome) {
+    case 'admitted':
+      return `${good} ${target}${build} serves${named(event)} after ${took} (${measures(event)}).`;
+    case 'restored':
+      return `${good} ${target}${build} serves again${named(event)} after ${took}.`;
+    case 'unchanged':
+      return `${good} ${target}${build} was admitted already${named(event)}; nothing was done.`;
+    case 'done':
+      return (
+        `${good} the state of ${target} is taken over; a waiting deployment or idunn up ${event.target} can now ` +
+        'use it.'
+      );
+    case 'rejected':
+      return `${bad} ${target} was left as it is; nothing changed (${took}).`;
+    case 'aborted':
+    case 'cancelled':
+    case 'expired':
+      return event.incarnation === null
+        ? `${bad} ${target} is as it was before: nothing of it is admitted (${took}).`
+        : `${bad} ${target} is as it was before, the incumbent was not touched (${took}).`;
+    case 'rolled-back':
+      if (event.incarnation === null)
+        return `${bad} nothing of ${target} is admitted, as before (${took}; ${measures(event)}).`;
+      return `${bad} ${target} serves its earlier incarnation again (${took}; ${measures(event)}).`;
+    case 'operator-required':
+      return `${bad} ${target} can neither finish nor roll back (${took}).`;
+    case 'waiting':
+      return `${style.note(`${signs.wait} waiting:`)} ${target} continues; idunn status --watch shows it.`;
+  }
+}
+
+const named = ({ incarnation }: OutcomeEvent): string => (incarnation === null ? '' : ` as ${short(incarnation)}`);
+
+/** What was measured, and nothing of what was not. */
+function measures(event: OutcomeEvent): string {
+  return [`${duration(event.ownMs)} of it Idunn's own`, ...gapOf(event), ...requestsOf(event)].join(', ');
+}
+
+/** A gap longer than the deployment began before it: nobody wrote meanwhile, and nothing was held up. */
+function gapOf({ writeGapMs, durationMs }: OutcomeEvent): string[] {
+  if (writeGapMs === null) return [];
+  return [writeGapMs <= durationMs ? `write gap ${duration(writeGapMs)}` : 'no write gap seen'];
+}
+
+function requestsOf({ requests: { held, failed, longestHoldMs, measured } }: OutcomeEvent): string[] {
+  if (measured === false) return [];
+  const hold =
+    held === 0 ? 'no request held' : `${plural(held, 'request')} held for at most ${duration(longestHoldMs)}`;
+  return [hold, `${failed} failed`];
+}

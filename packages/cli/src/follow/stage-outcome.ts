@@ -1,0 +1,97 @@
+import type { OutcomeEvent } from '@idunn/client';
+import { matchesAny, SENTENCES } from '@idunn/client/words';
+import { replicasHeadline } from '../down/render-replicas.ts';
+import { printable } from '../render/print.ts';
+import { renderRefusal } from '../render/refusal.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { duration, plural } from '../render/words.ts';
+import { migrationOutcome } from './migration.ts';
+import { warningLines } from './outcome.ts';
+import type { TransactionProgress } from './progress.ts';
+import { failedRequestLines } from './requests.ts';
+
+/** To a tenth of a second: nobody who waits for a deployment cares for less. */
+export const seconds = (ms: number): string =>
+  ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
+
+/** As Git abbreviates it. */
+export const shortCommit = (revision: string): string => revision.slice(0, 7);
+
+const { note: NOTE } = SENTENCES;
+/** Notes that only explain a phase. Every other note is for the user. */
+const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
+const WITHOUT_NOTES = /^(?:aborting|returning)$/;
+/** The expected pause beside it says the same in a user's words. */
+const WRITE_GAP = NOTE.writeGap;
+const WARNINGS = [NOTE.unasked, NOTE.willFail];
+
+/** The warnings and forecasts of a deployment so far. */
+export function noteLines({ phases }: TransactionProgress, style: Style, only?: 'warnings'): string[] {
+  return phases.flatMap(({ phase, note: whole }) => {
+    const note = whole
+      ?.split('; ')
+      .filter((part) => !WRITE_GAP.test(part))
+      .join('; ');
+    if (!note || matchesAny(note, OF_A_PHASE) || WITHOUT_NOTES.test(phase)) return [];
+    if (matchesAny(note, WARNINGS)) return [`  ${style.note(`! ${printable(note)}`)}`];
+    return only === undefined ? [`    ${printable(note)}`] : [];
+  });
+}
+
+/** The end of `up`, `rollback` or `restart`: what serves now, and after a failure its stage, cause and remedy. */
+export function stageOutcome(progress: TransactionProgress, style: Style): string[] {
+  const { outcome: event, request = 'up' } = progress;
+  if (event === null) return [];
+  const { refusal, target } = event;
+  const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
+  const lines = [head, ...requestLines(event, style), ...migrationOutcome(event), ...warningLines(event, style)];
+  if (refusal === null) return lines;
+  const then = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
+  return [...lines, ...renderRefusal(refusal, style), ...then];
+}
+
+const DONE: Readonly<Record<string, string>> = { rollback: 'rolled back', restart: 'restarted' };
+
+function headline({ stageHistory, request = 'up' }: TransactionProgress, event: OutcomeEvent, style: Style): string {
+  const signs = signsOf(style);
+  const target = style.bold(event.target);
+  const commit = event.revision === null ? '' : ` at ${shortCommit(event.revision)}`;
+  const stage = `“${stageHistory.failed?.stage ?? 'plan'}”`;
+  const quoted = style.unicode ? stage : stage.replaceAll(/[“”]/g, '"');
+  const notDone = `${style.bad(signs.no)} ${target} was not ${DONE[request] ?? 'deployed'}`;
+  const hasEarlier = event.incarnation !== null || event.static !== undefined;
+  const untouched = hasEarlier ? ' The version before was not touched.' : '';
+  const serving = hasEarlier ? 'The version before serves again.' : 'Nothing serves.';
+  switch (event.outcome) {
+    case 'admitted':
+    case 'restored':
+    case 'done': {
+      const sign = event.requests.failed > 0 ? style.note('!') : style.good(signs.yes);
+      const done = DONE[request] === undefined ? '' : `${DONE[request]} and `;
+      return `${sign} ${target} is ${done}live${commit} after ${seconds(event.durationMs)}.`;
+    }
+    case 'unchanged':
+      return `${style.good(signs.yes)} ${target} is live${commit} already; nothing was done.`;
+    case 'rejected':
+      return `${notDone}: it was refused at ${quoted}. Nothing changed.`;
+    case 'aborted':
+      return `${notDone}: it failed at ${quoted}.${untouched}`;
+    case 'cancelled':
+    case 'expired':
+      return `${notDone}: it was ${event.outcome} at ${quoted}.${untouched}`;
+    case 'rolled-back':
+      return `${notDone}: it failed at ${quoted}. ${serving}`;
+    case 'operator-required':
+      return `${style.bad(signs.no)} ${target} failed at ${quoted}, and can neither finish nor roll back.`;
+    case 'waiting':
+      return `${style.note(signs.wait)} ${target} continues; idunn status --watch shows it.`;
+  }
+}
+
+/** What the clients noticed. */
+function requestLines(event: OutcomeEvent, style: Style): string[] {
+  const { held, failed, longestHoldMs, measured } = event.requests;
+  if (measured === false) return [];
+  if (failed > 0) return failedRequestLines(event).map((line) => `  ${style.note(line)}`);
+  return held === 0 ? [] : [`  ${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`];
+}

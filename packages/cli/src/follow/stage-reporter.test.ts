@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { CommandRequest, EventAnswer } from '@idunn/client';
+import { widthOf } from '../render/table.ts';
+import { stage } from '../testing/stage.ts';
+import { reporterFor } from './reporter.ts';
+
+const START_MS = Date.parse('2026-11-30T00:00:00.000Z');
+const ESCAPE = '\u001b';
+const ERASE = new RegExp(`^\r${ESCAPE}\\[(\\d+)A`);
+const SELF = 'it ends by itself';
+const FAILED = { code: 'step-failed', reason: 'The step test ended with 1.', remedy: 'Correct it.' };
+
+/** A transaction that the test tells step by step, and the screen that a terminal would show. */
+async function terminal(t: TestContext, request: CommandRequest['kind'] = 'up', columns = 100) {
+  let rows: string[] = [];
+  let [nowMs, frame] = [START_MS, (): void => undefined];
+  const write = (text: string): void => {
+    const erased = ERASE.exec(text);
+    const wrapped = text.match(new RegExp(`.{1,${columns}}`, 'gu')) ?? [];
+    rows = erased === null ? [...rows, ...wrapped] : rows.slice(0, -Number(erased[1]));
+  };
+  const environment = (await stage(t, {})).environment([], {
+    out: { write, terminal: true, columns },
+    variable: (name) => ({ LANG: 'C.UTF-8', NO_COLOR: '1' })[name],
+    nowMs: () => nowMs,
+    every: (_, fire) => ((frame = fire), () => undefined),
+  });
+  const reporter = reporterFor('stages', environment, 'shop', 'tx-1', request);
+  const now = (laterMs = 0): string => new Date(nowMs + laterMs).toISOString();
+  const tell = (event: object): void =>
+    reporter.told({
+      kind: 'event',
+      event: { at: now(), target: 'shop', transaction: 'tx-1', ...event } as EventAnswer,
+    });
+  return {
+    tell,
+    phase: (phase: string, note: string | null = null) => tell({ event: 'phase', phase, tookMs: null, note }),
+    wait: (what: string, remedy = SELF, until: string | null = now(60_000)) =>
+      tell({ event: 'wait', wait: { what, since: now(), until, remedy } }),
+    end: (change: object = {}) =>
+      tell({
+        event: 'outcome',
+        outcome: 'admitted',
+        incarnation: 'shop@sha256:a',
+        revision: 'd'.repeat(40),
+        durationMs: nowMs - START_MS,
+        requests: { held: 0, failed: 0, longestHoldMs: 0 },
+        refusal: null,
+        ...change,
+      }),
+    /** Lets time pass, and answers the screen. */
+    after: (seconds = 0): string => {
+      nowMs += seconds * 1_000;
+      frame();
+      return rows.join('\n');
+    },
+  };
+}
+
+test('a deployment shows the stages that happen, each with its time, and no phase', async (t) => {
+  const { phase, wait, tell, after, end } = await terminal(t);
+  for (const name of ['planned', 'materialized', 'sealed']) phase(name);
+  wait('the recipe’s steps and the seal');
+  tell({ event: 'progress', step: 'install', text: '10 %\r\u001b[32madded 9 packages\u001b[0m' });
+  assert.match(after(12), /^Deploying shop\n {2}. build +12 s\n {4}install: added 9 packages$/);
+  wait('the rehearsal of the release command on a copy of the state');
+  assert.match(after(2), /try on a copy +2 s\n {4}migrating a copy of the data[^\n]*$/);
+  wait('slow requests to finish, while the old version keeps serving');
+  after(4);
+  phase('expected-published', 'the release command: expected gap 2950 ms; expected pause 3 s; requests wait meanwhile');
+  for (const name of ['activation-issued', 'incumbent-fenced']) phase(name);
+  assert.match(after(1), /expected pause 3 s.*\n {2}. migrate/);
+  phase('write-lease-granted');
+  after(2);
+  for (const name of ['ready-observed', 'route-published', 'route-observed', 'fence-cleared']) phase(name);
+  phase('draining', 'nothing leaves');
+  end({ requests: { held: 3, failed: 0, longestHoldMs: 2_900 } });
+  assert.deepEqual(after().split('\n'), [
+    'Deploying shop',
+    '  ✔ build           12.0 s',
+    '  ✔ try on a copy   2.0 s',
+    '  ✔ slow requests   4.0 s',
+    '    expected pause 3 s; requests wait meanwhile',
+    '  ✔ migrate         1.0 s',
+    '  ✔ start           2.0 s',
+    '  ✔ switch          0.1 s',
+    '✔ shop is live at ddddddd after 21.0 s.',
+    '  3 requests waited up to 2.9 s; none failed.',
+  ]);
+});
+
+test('a rollback builds nothing, and says so by leaving the stage out', async (t) => {
+  const { phase, after, end } = await terminal(t, 'rollback');
+  phase('planned');
+  phase('materialized', 'not-applicable');
+  phase('sealed', 'retained: commit dddddddddddd');
+  for (const name of ['expected-published', 'warming', 'ready-observed']) phase(name);
+  end();
+  assert.match(after(), /^Rolling back shop\n {2}✔ start .*\n {2}✔ switch .*\n✔ shop is rolled back and live at d{7} /);
+});
+
+test('a failure names its stage, its cause and the next command', async (t) => {
+  const { phase, after, end } = await terminal(t);
+  for (const name of ['planned', 'materialized', 'sealed']) phase(name);
+  phase('aborting', 'step-failed');
+  assert.match(after(), /✖ build .*\n {2}. clean up$/);
+  end({ outcome: 'aborted', refusal: FAILED });
+  assert.deepEqual(after().split('\n').slice(2), [
+    '✖ shop was not deployed: it failed at “build”. The version before was not touched.',
+    'step-failed: The step test ended with 1.',
+    'what to do: Correct it.',
+    'then: idunn up shop',
+  ]);
+});
+
+test('a way back is a stage of its own, after the one that failed', async (t) => {
+  const { phase, wait, after, end } = await terminal(t);
+  for (const name of ['planned', 'warming', 'write-lease-granted', 'returning']) phase(name);
+  wait('the first good reading of its probe');
+  end({ outcome: 'rolled-back', refusal: FAILED });
+  assert.match(after(), /✖ start .*\n {2}✔ roll back .*\n✖ .* failed at “start”\. The version before serves again\./);
+});
+
+test('a deployment that failed requests does not end with a tick, and a warning stays', async (t) => {
+  const { phase, after, end } = await terminal(t);
+  phase('materialized', 'bound, but not asked for by the recipe: TOKEN');
+  end({ requests: { held: 9, failed: 2, longestHoldMs: 2_000 } });
+  assert.match(after(), /^ {2}! bound, but not asked[^]*^! shop is live .*\n {2}2 requests failed/m);
+});
+
+test('an ordinary wait asks for nothing; a freeze says what ends it, whole on a narrow terminal', async (t) => {
+  const { phase, wait, tell, after, end } = await terminal(t, 'up', 30);
+  phase('warming');
+  wait('the first good reading of its probe', 'idunn status shows its last reading');
+  tell({ event: 'progress', step: 'compile', text: 'x'.repeat(90) });
+  assert.match(after(2), /waiting until it is health/);
+  assert.doesNotMatch(after(), /what to do/);
+  assert.ok(widthOf(after().split('\n')[2] ?? '') < 30);
+  wait('the freeze of ada: release day', 'idunn freeze clear shop', null);
+  assert.match(after().replaceAll('\n', ''), /release day +what to do: idunn freeze clear shop$/);
+  end();
+  assert.doesNotMatch(after(), /freeze|compile/, 'wrapped lines are erased too');
+});

@@ -1,0 +1,110 @@
+import { stripVTControlCharacters } from 'node:util';
+import type { Environment } from '../edge/environment.ts';
+import { printable } from '../render/print.ts';
+import { type Style, signsOf, styleOf } from '../render/style.ts';
+import { fit, pad } from '../render/table.ts';
+import { abridged, plural, span, stageText } from '../render/words.ts';
+import { isWindowWait, stageLines } from '../rollouts/render.ts';
+import { liveArea } from './live-area.ts';
+import { renderWait } from './phases.ts';
+import { fold, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
+import { noteLines, seconds, stageOutcome } from './stage-outcome.ts';
+import { type PassedStage, passedStages, STAGE_WIDTH, type StageName } from './stages.ts';
+import { waitLines } from './waits.ts';
+
+const FRAME_MS = 100;
+/** These are usually over at once. They keep a line only if they fail, or take time. */
+const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
+const NOTABLE_MS = 3_000;
+const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', restart: 'Restarting' };
+
+/** The stages that are over stay on the screen; the one at work is drawn again in place below them. */
+export function stageReporter(environment: Environment, start: TransactionProgress): Reporter {
+  const { out } = environment;
+  const style = styleOf(environment, out);
+  const area = liveArea(out);
+  let progress = start;
+  let frame = 0;
+  const draw = (above: readonly string[] = []): void => {
+    const lines =
+      progress.outcome === null ? currentLines(progress, environment.nowMs(), frame, out.columns, style) : [];
+    area.draw(lines, above);
+  };
+  const stopFrames = environment.every(FRAME_MS, () => {
+    frame += 1;
+    draw();
+  });
+  draw([`${DOING[start.request ?? ''] ?? 'Deploying'} ${style.bold(start.target)}`]);
+  return {
+    get progress() {
+      return progress;
+    },
+    told(followed) {
+      const before = progress;
+      progress = fold(progress, followed);
+      if (before.outcome !== null) return;
+      const passed = passedStages(progress.stageHistory, progress.outcome).slice(
+        passedStages(before.stageHistory, null).length,
+      );
+      const noted = noteLines(before, style);
+      const lasting = [
+        ...passed.filter(isNotable).map((stage) => passedLine(stage, style)),
+        ...noteLines(progress, style).filter((line) => !noted.includes(line)),
+        ...remarkLines(followed, style),
+        ...stageOutcome(progress, style),
+      ];
+      // A build may print thousands of lines a second: the next frame shows its last one.
+      if (lasting.length > 0) draw(lasting);
+    },
+    end: stopFrames,
+  };
+}
+
+const isNotable = ({ name, hasFailed, tookMs }: PassedStage): boolean =>
+  !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;
+
+function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): string {
+  const sign = hasFailed ? style.bad(signsOf(style).no) : style.good(signsOf(style).yes);
+  return `  ${sign} ${pad(name, STAGE_WIDTH)}  ${style.dim(seconds(tookMs))}`;
+}
+
+/** What the cache or a rollout says is over at once, and would never be seen in place. */
+function remarkLines(told: Reported, style: Style): string[] {
+  if (told.kind !== 'event' || told.event.event !== 'progress') return [];
+  const { step, text } = told.event;
+  const isRemark = step === 'cache' || step === 'rollout' || /^reused .* from the cache: /.test(text);
+  return isRemark ? [style.dim(`    ${step}: ${printable(text)}`)] : [];
+}
+
+/** The stage at work with its time and its step. Only what asks something of the reader is never cut. */
+function currentLines(progress: TransactionProgress, nowMs: number, frame: number, columns: number, style: Style) {
+  const { stageHistory, ahead, rollout, wait, lost } = progress;
+  const { spinner } = signsOf(style);
+  const stage = stageHistory.stages.at(-1);
+  const isClearing = stageHistory.failed !== undefined && stage?.name !== 'roll back';
+  const queued = ahead > 0 ? `queued behind ${plural(ahead, 'command')}` : 'queued';
+  const name = isClearing ? 'clean up' : (stage?.name ?? queued);
+  const sinceMs = (isClearing ? stageHistory.failed?.atMs : stage?.atMs) ?? nowMs;
+  const time = nowMs - sinceMs < 1_000 ? '' : span(nowMs - sinceMs);
+  const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
+  const step = isClearing || rollout !== undefined ? undefined : stage?.step;
+  const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
+  const below = [
+    ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout)]),
+    ...(isWindowWait(wait) || lost !== null ? [] : waitLines(wait, nowMs, style)),
+    ...renderWait({ wait: null, lost }, style).map((line) => line.trimStart()),
+  ];
+  return [...[head, ...stepLines].map((line) => fit(line, columns - 1)), ...below.map((line) => `    ${line}`)];
+}
+
+/** One line, whatever the step printed: of a progress bar its last state, without its colours. */
+export function stepText({ step, text }: { readonly step: string; readonly text: string }): string {
+  // Idunn's own last step has a name that reads like one of the recipe's.
+  if (step === 'install' && /^sha256:\w+$/.test(text)) return 'storing the release';
+  const last =
+    stripVTControlCharacters(text)
+      .trim()
+      .split(/[\r\n]/)
+      .at(-1) ?? '';
+  return printable(abridged(`${step}: ${last.replaceAll(/\s+/g, ' ')}`));
+}

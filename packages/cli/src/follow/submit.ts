@@ -1,0 +1,97 @@
+import {
+  type Answer,
+  type CommandRequest,
+  type OperationReceiptAnswer,
+  type OutcomeLine,
+  type RefusalAnswer,
+} from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import { awaitCertificates } from '../certificates/certificate.ts';
+import { type Context, refuse, withSuggestion } from '../context.ts';
+import { leftOut } from '../deploy/left-out.ts';
+import { printUrls } from '../deploy/urls.ts';
+import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
+import { expectOf } from '../program/preconditions.ts';
+import { printable, printJson } from '../render/print.ts';
+import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';
+import { unmeasured } from './outcome-line.ts';
+
+/**
+ * Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24).
+ * `onRefusal`: what to do in place of printing a refusal, by its code.
+ */
+export async function run(
+  context: Context,
+  request: CommandRequest,
+  options: FollowOptions,
+  onRefusal: Readonly<Record<string, (why: RefusalAnswer) => Promise<number>>> = {},
+): Promise<number> {
+  const { environment, client } = context;
+  const left = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
+  const asked = { ...request, ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
+  const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
+  if (!receipt.ok) {
+    const why = receipt.refusal;
+    return onRefusal[why.code]?.(why) ?? reject(context, 'target' in request ? request.target : null, why);
+  }
+  const { transaction, target, asSealed } = receipt.value;
+  if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
+  environment.err.write(behind(receipt.value) + (await left));
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const exit = exitOfOutcome(await followTransaction(context, { request: asked, target, transaction }, options));
+  if (exit !== EXIT.done) return exit;
+  const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
+  if (reportKindOf(context, options, request.kind) === 'stages') await printUrls(context, [target]);
+  return certified;
+}
+
+/** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
+function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
+  if (repeated || ahead.length === 0) return '';
+  const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
+  const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
+  return `${[...lines, next].map(printable).join('\n')}\n`;
+}
+
+export function reject({ environment, json }: Context, target: string | null, why: RefusalAnswer): number {
+  const refusal = withSuggestion(why);
+  if (!json) return refuse(environment, json, refusal);
+  printJson(environment, rejection(target, refusal, environment.nowMs()));
+  return exitOfRefusal(refusal);
+}
+
+/**
+ * A daemon that dies before it answers may have recorded the command. It is asked again under the same operation id, so
+ * the next daemon takes it up or begins it, and never runs it twice (I6, I12).
+ */
+export async function askUntilAnswered<T>(
+  { environment }: Context,
+  operationId: string,
+  ask: () => Promise<Answer<T>>,
+): Promise<Answer<T>> {
+  const first = await ask();
+  if (first.ok || !isLost(first.refusal)) return first;
+  const isDaemon = first.refusal.code === 'daemon-unreachable';
+  const who = isDaemon ? 'daemon' : 'server';
+  environment.err.write(`The ${who} disconnected before it answered; retrying for up to a minute.\n`);
+  const untilMs = environment.nowMs() + ASK_AGAIN_TIMES * ASK_AGAIN_MS;
+  for (let asked = 0; asked < ASK_AGAIN_TIMES && environment.nowMs() < untilMs; asked++) {
+    await pause(environment, ASK_AGAIN_MS);
+    const answer = await ask();
+    if (answer.ok || !/^(?:daemon-unreachable$|host-)/.test(answer.refusal.code)) return answer;
+  }
+  const words = `the command with --operation-id ${operationId}`;
+  const before = isDaemon ? 'Run idunn daemon --detach, then' : 'Once the server answers, run';
+  const remedy = `${before} ${words}: it is never run twice.`;
+  return { ok: false, refusal: { ...first.refusal, remedy } };
+}
+
+const ASK_AGAIN_MS = 250;
+const ASK_AGAIN_TIMES = 240;
+
+const isLost = ({ code, reason }: RefusalAnswer): boolean =>
+  code === 'host-lost' || (code === 'daemon-unreachable' && reason.includes('hang up'));
+
+/** The last line of `up --json` when nothing was begun. */
+const rejection = (target: string | null, refusal: RefusalAnswer, nowMs: number): OutcomeLine =>
+  unmeasured({ target, transaction: null, outcome: 'rejected', refusal }, nowMs);

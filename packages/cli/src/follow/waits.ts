@@ -1,0 +1,46 @@
+import type { WaitNoteAnswer } from '@idunn/client';
+import { matchesAny, SENTENCES } from '@idunn/client/words';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+import { abridged, span } from '../render/words.ts';
+
+const { wait: WAIT, endsAlone } = SENTENCES;
+
+/** The waits that every deployment has, in a user's words. An empty text: the stage says it already. */
+const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
+  [[WAIT.plan], 'reading the commit and its recipe'],
+  [[WAIT.tree, WAIT.seal], ''],
+  [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
+  [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
+  [[WAIT.backup], 'backing up the data'],
+  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is healthy'],
+  [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
+  [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
+];
+
+/** What is going on, if the wait needs nobody; else `null`. */
+export function ordinaryText({ what, remedy }: WaitNoteAnswer): string | null {
+  const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
+  return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${printable(abridged(what))}` : null);
+}
+
+/** Most waits with a deadline are over before this, whatever they are for. */
+const NOTICED_AFTER_MS = 2_000;
+const LONG_MS = 10_000;
+
+/** A wait for a person: one quiet line while it is ordinary, else its cause and what ends it (F2). */
+export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Style): string[] {
+  if (wait === null) return [];
+  const lastedMs = nowMs - Date.parse(wait.since);
+  const limit = wait.until === null ? '' : ` (at most ${span(Math.max(0, Date.parse(wait.until) - nowMs))} more)`;
+  const ordinary = ordinaryText(wait);
+  if (ordinary !== null) {
+    const isWorthIt = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
+    return isWorthIt ? [style.dim(ordinary + (lastedMs >= LONG_MS ? limit : ''))] : [];
+  }
+  if (wait.until !== null && lastedMs < NOTICED_AFTER_MS) return [];
+  return [
+    `${style.note('waiting')} for ${printable(wait.what.replace(/\.$/, ''))}${limit}`,
+    `${style.bold('what to do:')} ${printable(wait.remedy)}`,
+  ];
+}

@@ -1,0 +1,18 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { subjectName } from '../program/arguments.ts';
+import type { Finish } from '../program/options.ts';
+
+export function graphCommand(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('graph')
+    .description('show which target needs which, and what blocks what')
+    .argument('[target-or-profile]', 'a target, or profile:NAME (default: every target)', subjectName)
+    .option('--dot', 'print it for Graphviz')
+    .action(async (subject: string | undefined, _options, command: Command) => {
+      const options = command.optsWithGlobals<{ dot?: boolean; json?: boolean }>();
+      if (options.dot && options.json) command.error("error: option '--dot' cannot be used with option '--json'");
+      const { graph } = await import('./graph.ts');
+      finish(await graph(environment, subject, options));
+    });
+}

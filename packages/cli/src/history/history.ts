@@ -1,0 +1,59 @@
+import { WHOLE_FLEET } from '@idunn/authority';
+import type { Answer, Client, History, HistoryEntryAnswer } from '@idunn/client';
+import { happeningsOf } from '@idunn/client/happenings';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { renderHappenings, renderHistory } from './render.ts';
+
+export interface HistoryOptions extends CommonOptions {
+  readonly limit?: number;
+  readonly full?: boolean;
+}
+
+const LINES_DEFAULT = 30;
+const PAGE_ENTRIES = 1_000;
+/** The short form looks no further back. */
+const PAGES_LIMIT = 20;
+
+/** `idunn history [SUBJECT]`: of the fleet, or of one target or transaction. */
+export async function history(
+  environment: Environment,
+  subject: string | undefined,
+  { limit, full = false, ...options }: HistoryOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style, json } = opened.value;
+  const of = subject === undefined ? {} : { subject };
+  // Who names a transaction asks for its steps.
+  const isFull = full || json || /^tx-[0-9a-f]{32}$/.test(subject ?? '');
+  const lines = limit ?? LINES_DEFAULT;
+  const answer = await (isFull
+    ? client.history({ ...of, ...(limit === undefined ? {} : { limit }) })
+    : readBack(client, of, lines));
+  // What stands under the whole fleet is told with every subject, and says of none that it is there.
+  const isKnown = answer.ok && answer.value.entries.some((entry) => entry.subject !== WHOLE_FLEET);
+  if (answer.ok && !isKnown && subject !== undefined && subject !== WHOLE_FLEET) {
+    const known = await client.inspect(subject);
+    if (!known.ok) return refuse(environment, json, known.refusal);
+  }
+  return show(opened.value, Promise.resolve(answer), (value) =>
+    isFull ? renderHistory(value, style) : renderHappenings(happeningsOf(value.entries).slice(-lines), style),
+  );
+}
+
+/** Reads back until the entries tell of so many things, or there are no more. */
+async function readBack(client: Client, of: { readonly subject?: string }, lines: number): Promise<Answer<History>> {
+  const entries: HistoryEntryAnswer[] = [];
+  for (let pages = 1; ; pages++) {
+    const before = entries.at(-1)?.sequence;
+    const page = await client.history({ ...of, limit: PAGE_ENTRIES, ...(before === undefined ? {} : { before }) });
+    if (!page.ok) return page;
+    // An older daemon knows no `before`, and answers the first page again.
+    const older = page.value.entries.filter(({ sequence }) => before === undefined || sequence < before);
+    entries.push(...older);
+    if (older.length < PAGE_ENTRIES || pages === PAGES_LIMIT || happeningsOf(entries).length >= lines) {
+      return { ok: true, value: { ...page.value, entries } };
+    }
+  }
+}

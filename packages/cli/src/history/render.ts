@@ -1,0 +1,63 @@
+import type { History, HistoryEntryAnswer } from '@idunn/client';
+import type { Happening } from '@idunn/client/happenings';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+import { fit, table } from '../render/table.ts';
+
+/** Longest body that is shown on its line; --json has it whole. */
+const BODY_CHARACTERS = 160;
+
+/** A long command is cut here; --full has more of it. */
+const WHAT_COLUMNS = 48;
+
+/** One line for each thing that happened, oldest first. */
+export function renderHappenings(happenings: readonly Happening[], style: Style): string[] {
+  if (happenings.length === 0) return ['Nothing has happened yet.'];
+  const rows = happenings.map(({ at, subject, what, who, outcome, why, transaction }) => [
+    style.dim(`${at.slice(0, 10)} ${at.slice(11, 19)}`),
+    subject,
+    style.bold(fit(printable(what), WHAT_COLUMNS)),
+    printable(who),
+    printable(outcome),
+    // The id is what inspect and cancel take; of what went well nobody needs it.
+    [printable(why), transaction === null || WELL.has(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
+  ]);
+  const head = ['when (UTC)', 'target', 'what', 'who', 'outcome', 'why'].map((word) => style.dim(word));
+  return table([head, ...rows]).map((line) => line.trimEnd());
+}
+
+const WELL: ReadonlySet<string> = new Set(['admitted', 'restored', 'unchanged', 'done']);
+
+/** Every entry, oldest first. */
+export const renderHistory = ({ entries }: History, style: Style): string[] =>
+  table(
+    entries
+      .toReversed()
+      .map((entry) => [
+        style.dim(`${entry.sequence}`),
+        entry.at,
+        entry.subject,
+        style.bold(entry.kind),
+        `${entry.actor}  ${bodyOf(entry)}`,
+      ]),
+  );
+
+/** What is looked for first stands first; an id that every line of a transaction repeats stands last. */
+const RANKS: Readonly<Record<string, number>> = { outcome: -3, phase: -2, refusal: -1, note: -1, transaction: 1 };
+const rankOf = ([key]: readonly [string, unknown]): number => RANKS[key] ?? 0;
+
+function bodyOf({ subject, body }: HistoryEntryAnswer): string {
+  if (body === null || typeof body !== 'object') return printable(String(body));
+  const words = Object.entries(body)
+    .filter(([key, value]) => value !== null && !(key === 'target' && value === subject))
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .map(([key, value]) => `${key}=${wordOf(value)}`);
+  const text = printable(words.join(' '));
+  return text.length > BODY_CHARACTERS ? `${text.slice(0, BODY_CHARACTERS)}…` : text;
+}
+
+/** A refusal by its code, everything else as it stands. */
+function wordOf(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return String(value);
+  return 'code' in value && typeof value.code === 'string' ? value.code : JSON.stringify(value);
+}

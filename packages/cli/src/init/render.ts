@@ -1,0 +1,76 @@
+import { type AnyProposal, type Doubt, type Guess } from '@idunn/init';
+import type { CheckAnswer } from '../edge/check-files.ts';
+import { renderFault } from '../render/refusal.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { plural } from '../render/words.ts';
+import type { Difference } from './again.ts';
+
+/** What `idunn init` did and what it rests on. */
+export interface InitReport {
+  readonly target: string;
+  readonly kind: AnyProposal['kind'];
+  /** How the program would be started; `null` while the files have faults, and for a static release. */
+  readonly start: CheckAnswer['start'];
+  /** False when the files were only printed. */
+  readonly written: boolean;
+  readonly files: readonly { readonly path: string; readonly text: string }[];
+  /** Of the files that existed. With `written`, they were replaced. */
+  readonly differences?: readonly Difference[];
+  /** The files that already held their text. */
+  readonly unchanged?: readonly string[];
+  readonly guesses: readonly Guess[];
+  readonly doubts: readonly Doubt[];
+  readonly faults: CheckAnswer['faults'];
+  /** The directory of the state; `null` without state. */
+  readonly state: string | null;
+  readonly next: readonly string[];
+}
+
+/** For a person: files, guesses with their evidence, doubts with what to do, and the next commands. */
+export function renderInit(report: InitReport, style: Style): string[] {
+  const signs = signsOf(style);
+  const { written, files, guesses, doubts, faults, state, next, differences = [], unchanged = [] } = report;
+  return [
+    ...(written
+      ? files.map(({ path }) => `${style.good(signs.yes)} ${unchanged.includes(path) ? 'unchanged:' : 'wrote'} ${path}`)
+      : files.flatMap(({ path, text }) => [style.bold(`── ${path}`), ...text.trimEnd().split('\n'), ''])),
+    ...renderDifferences(differences, style),
+    '',
+    style.bold('Guessed, and why'),
+    ...guesses.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
+    ...(doubts.length === 0 ? [] : ['', style.bold('Uncertain; check these')]),
+    ...doubts.flatMap(({ what, remedy }) => [
+      `  ${style.note(signs.doubt)} ${what}`,
+      ...remedy.split('\n').map((line) => `      ${line}`),
+    ]),
+    '',
+    ...(faults.length === 0
+      ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]
+      : [`${style.bad(signs.no)} ${plural(faults.length, 'fault')} to correct before the first plan`]),
+    ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
+    ...(state === null ? [] : [`  its state is kept in ${state}`]),
+    '',
+    style.bold('Next'),
+    ...next.map((words) => `  ${words}`),
+  ];
+}
+
+export const renderDifferences = (differences: readonly Difference[], style: Style): string[] =>
+  differences.flatMap(({ path, lines }) => [
+    '',
+    style.bold(`── ${path}: - the file, + the proposal`),
+    ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
+  ]);
+
+function startText({ start }: InitReport): string {
+  switch (start) {
+    case 'embedded':
+      return '; a deployment pauses writes for milliseconds';
+    case 'overlapping':
+      return '; old and new build run side by side, so a deployment loses no request';
+    case 'gated':
+      return '; a new build is tested on a copy of the state, and starts after the old one exits';
+    case null:
+      return '';
+  }
+}

@@ -1,0 +1,72 @@
+import { type Answer, declined, type JobRun } from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import { type CommonOptions, type Context, openContext, refuse, show, withSuggestion } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { endedText, renderJobs } from './render.ts';
+
+export interface JobRunOptions extends CommonOptions {
+  readonly reason?: string;
+  readonly detach?: boolean;
+  readonly timeout?: number;
+}
+
+const POLL_MS = 250;
+
+/** `idunn job list TARGET`. */
+export async function jobList(environment: Environment, target: string, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.jobs(target), (value) => renderJobs(value, environment.nowMs(), style));
+}
+
+/** `idunn job run TARGET JOB`: runs it now, and waits for its outcome. */
+export async function jobRun(
+  environment: Environment,
+  target: string,
+  job: string,
+  { reason, detach = false, timeout, ...options }: JobRunOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json } = opened.value;
+  const asked = await client.runJob({ target, job, ...(reason === undefined ? {} : { reason }) });
+  if (!asked.ok) return refuse(environment, json, withSuggestion(asked.refusal));
+  const say = (text: string): void => printLines(environment.out, json ? [] : [text]);
+  say(`${job} is recorded as ${asked.value.run}; idunn logs ${target} --process ${job} -f shows its output.`);
+  const untilMs = environment.nowMs() + (timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const followed = detach ? asked : await follow(opened.value, asked.value, untilMs, say);
+  if (!followed.ok) return refuse(environment, json, followed.refusal);
+  const { result } = followed.value;
+  if (json) printJson(environment, followed.value);
+  if (result !== null) say(`${job} ${endedText(result)}.`);
+  else if (!detach) say(`${job} has not ended; idunn job list ${target} shows how it goes on.`);
+  if (result === null) return detach ? EXIT.done : EXIT.going;
+  return result.outcome === 'succeeded' ? EXIT.done : EXIT.failed;
+}
+
+async function follow(
+  { client, environment }: Context,
+  asked: JobRun,
+  untilMs: number,
+  say: (text: string) => void,
+): Promise<Answer<JobRun>> {
+  for (let attempt = 1; ; ) {
+    const listed = await client.jobs(asked.target);
+    if (!listed.ok) return listed;
+    const job = listed.value.jobs.find((one) => one.job === asked.job);
+    const last = job?.recent.find(({ run }) => run === asked.run);
+    if (job?.current?.run !== asked.run) {
+      if (last !== undefined) return { ok: true, value: { ...asked, result: last } };
+      const reason = `${asked.target} no longer lists the run ${asked.run}`;
+      return declined('job-unknown', reason, `idunn history ${asked.target} shows what came of it.`);
+    }
+    if (last !== undefined && job.current.attempt > attempt) say(`${asked.job} ${endedText(last)}; it is made up.`);
+    attempt = job.current.attempt;
+    // Nothing runs while the target is down, however long that is.
+    if (job.nextAt === null || environment.nowMs() >= untilMs) return { ok: true, value: asked };
+    await pause(environment, POLL_MS);
+  }
+}

@@ -1,0 +1,123 @@
+import type { KeyAnswer } from '@idunn/client';
+import { createKeyFile, type KeyRecord, keyRecordPath, loadKeyRecord } from '@idunn/kernel';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { OperationOptions } from '../deploy/restart.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { run } from '../follow/submit.ts';
+import { instantMs } from '../program/when.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { table } from '../render/table.ts';
+import { defaultKeyFile, plain } from './authorize.ts';
+
+/** `idunn key list`: the public halves of the fleet's keys. */
+export async function listKeys(environment: Environment, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.keys(), ({ keys, unreadable }) =>
+    table([
+      ['name', 'purpose', 'key id', 'public key'].map(style.dim),
+      ...keys.map(({ name, purpose, keyId, publicKey }) => [name, purpose, keyId, publicKey]),
+      ...unreadable.map(({ name, refusal }) => [name, 'unknown', refusal.code, refusal.reason]),
+    ]),
+  );
+}
+
+/** `idunn key show NAME`. The private half is never shown: it is a file that only its owner reads. */
+export async function showKey(environment: Environment, name: string, options: CommonOptions): Promise<number> {
+  if (/^(?:\.{0,2}|~)\//.test(name)) return showKeyFile(environment, name, options);
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const answer = await opened.value.client.keys();
+  if (!answer.ok) return refuse(environment, options.json ?? false, answer.refusal);
+  const key = answer.value.keys.find((one) => one.name === name);
+  const unreadable = answer.value.unreadable.find((one) => one.name === name)?.refusal;
+  const missing = { code: 'key-unknown', reason: `the fleet has no key ${name}`, remedy: 'Run idunn key list.' };
+  const found =
+    key === undefined
+      ? { ok: false as const, refusal: unreadable ?? missing }
+      : { ok: true as const, value: { schema: 'idunn.key/v1', ...key } };
+  return show(opened.value, Promise.resolve(found), keyLines);
+}
+
+/** `idunn key create TARGET`: the service signer of a target, ahead of its first `up`. */
+export async function createKey(environment: Environment, target: string, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, opened.value.client.createKey(target), keyLines);
+}
+
+/** The public half of a key that a person keeps. */
+async function showKeyFile(environment: Environment, file: string, options: CommonOptions): Promise<number> {
+  const record = await loadKeyRecord(keyRecordPath(file));
+  return record.ok
+    ? printKey(environment, file, record.value, options)
+    : refuse(environment, options.json ?? false, plain(record.refusal));
+}
+
+/** `idunn key authorizer|publisher [FILE]`: a key that a person keeps. The daemon never sees its private half. */
+export async function createPersonalKey(
+  environment: Environment,
+  role: 'authorizer' | 'publisher',
+  named: string | undefined,
+  options: CommonOptions & { readonly until: string },
+): Promise<number> {
+  const file = named ?? defaultKeyFile(environment, role);
+  const notBeforeMs = environment.nowMs();
+  const notAfterMs = instantMs(options.until, notBeforeMs);
+  if (notAfterMs <= notBeforeMs) {
+    const reason = `--until ${options.until} is in the past`;
+    refuse(environment, options.json ?? false, { code: 'words-invalid', reason, remedy: 'Give a later time.' });
+    return EXIT.usage;
+  }
+  const purpose = role === 'publisher' ? role : 'release-authorization';
+  const made = await createKeyFile(file, { purpose, notBeforeMs, notAfterMs });
+  if (!made.ok) return refuse(environment, options.json ?? false, plain(made.refusal));
+  const code = printKey(environment, file, made.value.record, options);
+  if (options.json !== true && role === 'authorizer') {
+    printLines(environment.out, ['', `In the binding: authorizers = ["${made.value.record.publicKey}"]`]);
+  }
+  return code;
+}
+
+function printKey(environment: Environment, name: string, record: KeyRecord, { json }: CommonOptions): number {
+  const { purpose, keyId, publicKey, notBefore: createdAt } = record;
+  const key: KeyAnswer = { name, purpose, keyId, publicKey, createdAt };
+  if (json === true) printJson(environment, { schema: 'idunn.key/v1', ...key });
+  else printLines(environment.out, keyLines(key));
+  return EXIT.done;
+}
+
+const keyLines = ({ name, purpose, keyId, publicKey, createdAt, builder }: KeyAnswer): string[] => [
+  ...table([
+    ['name', name],
+    ['purpose', purpose],
+    ['key id', keyId],
+    ['public key', publicKey],
+    ['created', createdAt ?? 'not recorded'],
+  ]),
+  ...(builder === undefined
+    ? []
+    : ['', `In a policy’s [trust]: builders = [{ id = "${builder}", key = "${publicKey}" }]`]),
+  ...(purpose === 'publisher' ? ['', `In a policy’s [trust]: publishers = [{ key = "${publicKey}" }]`] : []),
+];
+
+/**
+ * `idunn key rotate TARGET`: a new service signer, and the deployment of what runs already that brings it into service.
+ * Repeated after whatever went wrong it goes on from there.
+ */
+export async function rotateKey(environment: Environment, target: string, options: OperationOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json } = opened.value;
+  const made = await client.rotateKey(target, options.reason);
+  const status = made.ok ? await client.status() : made;
+  if (!made.ok || !status.ok) return show(opened.value, Promise.resolve(made.ok ? status : made), () => []);
+  if (json) printJson(environment, { schema: 'idunn.key/v1', ...made.value });
+  else printLines(environment.out, keyLines(made.value));
+  const admitted = status.value.targets.find((one) => one.target === target)?.admitted ?? null;
+  if (admitted === null) return EXIT.done;
+  const operationId = options.operationId ?? environment.freshId('op');
+  return run(opened.value, { kind: 'up', operationId, target, ref: admitted.revision }, options);
+}

@@ -1,0 +1,191 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { portNumber, slotName, wholeNumberTo } from '../program/arguments.ts';
+
+type Finish = (code: number) => void;
+
+const workload = () => new Option('--workload <name>', 'KIND/NAME, or a fleet’s target').makeOptionMandatory();
+const deadline = () =>
+  new Option('--deadline <seconds>', 'time limit for each step').argParser(wholeNumberTo(86_400)).default(600);
+const allowSkip = () => new Option('--allow-skip', 'allow skipping rungs, and list those skipped');
+const scratch = () => new Option('--scratch <directory>', 'directory for the temporary copy (default: the system’s)');
+
+const FILES = `
+The ladder file is --ladder, else IDUNN_LADDER, else ladder.yaml here; the places file is --places, else places.yaml
+beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GUARDED=1 in the environment.`;
+
+/** Every command that reads the two files takes them; one that changes something takes its key and its dry run too. */
+const reading = (command: Command): Command =>
+  command
+    .option('--ladder <file>', 'the ladder file')
+    .option('--places <file>', 'the places file: each slot’s platform and data location')
+    .addHelpText('after', FILES);
+const changing = (command: Command): Command =>
+  reading(command)
+    .option('--dry-run', 'print the plan and change nothing')
+    .option('--allow-guarded', 'allow changes to a guarded slot (also needs IDUNN_ALLOW_GUARDED=1)');
+
+/** `idunn ladder …` and `idunn bundle …`. A command's code is loaded when it runs. */
+export function ladderCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const ladder = idunn.command('ladder').description('manage environments: promote code up, copy data down');
+  lookingCommands(ladder, environment, finish);
+  movingCommands(ladder, environment, finish);
+  generationCommands(ladder, environment, finish);
+  bundleCommands(idunn, environment, finish);
+}
+
+function lookingCommands(ladder: Command, environment: Environment, finish: Finish): void {
+  reading(ladder.command('check'))
+    .description('check the ladder and places files, and report every error')
+    .action(async (_options, command: Command) => {
+      const { check } = await import('./read.ts');
+      finish(await check(environment, command.optsWithGlobals()));
+    });
+  reading(ladder.command('show'))
+    .description('list the slots and their settings')
+    .action(async (_options, command: Command) => {
+      const { show } = await import('./read.ts');
+      finish(await show(environment, command.optsWithGlobals()));
+    });
+  reading(ladder.command('graph'))
+    .description('print the ladder, lowest rung first; use --json for a viewer')
+    .option('--observe', 'also show the workloads running in each slot')
+    .option('--trusted-only', 'refuse files that another user can change, and write nothing')
+    .action(async (_options, command: Command) => {
+      const { graph } = await import('./read.ts');
+      finish(await graph(environment, command.optsWithGlobals()));
+    });
+  reading(ladder.command('compare'))
+    .description('compare two slots: workloads, charts, and the data that a copy would lose')
+    .argument('<from>', 'the slot whose data would be copied', slotName)
+    .argument('<to>', 'the slot that would get it', slotName)
+    .action(async (from: string, to: string, _options, command: Command) => {
+      const { compare } = await import('./compare.ts');
+      finish(await compare(environment, from, to, command.optsWithGlobals()));
+    });
+  reading(ladder.command('generations'))
+    .description('list the generations of a slot, newest first')
+    .argument('<slot>', 'a slot', slotName)
+    .action(async (slot: string, _options, command: Command) => {
+      const { generations } = await import('./read.ts');
+      finish(await generations(environment, slot, command.optsWithGlobals()));
+    });
+}
+
+function movingCommands(ladder: Command, environment: Environment, finish: Finish): void {
+  changing(ladder.command('promote'))
+    .description('deploy the release of one slot to the next slot up')
+    .argument('<from>', 'the lower slot', slotName)
+    .argument('<to>', 'the slot that changes', slotName)
+    .addOption(workload())
+    .option('--release <release>', 'deploy this release instead of the lower slot’s')
+    .addOption(allowSkip())
+    .addOption(deadline())
+    .action(async (from: string, to: string, _options, command: Command) => {
+      const { promote } = await import('./code.ts');
+      finish(await promote(environment, from, to, command.optsWithGlobals()));
+    });
+  changing(ladder.command('rollout'))
+    .description('deploy a release to one workload of a slot, and roll back on failure')
+    .argument('<slot>', 'the slot that changes', slotName)
+    .addOption(workload())
+    .requiredOption('--release <release>', 'an image, or a build')
+    .addOption(deadline())
+    .action(async (slot: string, _options, command: Command) => {
+      const { rolloutTo } = await import('./code.ts');
+      finish(await rolloutTo(environment, slot, command.optsWithGlobals()));
+    });
+  changing(ladder.command('copy'))
+    .description('copy data to a lower slot, and neutralise it so that it cannot affect outside systems')
+    .argument('<from>', 'the slot whose data is copied', slotName)
+    .argument('<to>', 'the slot whose data is replaced', slotName)
+    .addOption(allowSkip())
+    .option('--confirm <slot>', 'confirm that this slot’s newer data may be lost', slotName)
+    .addOption(scratch())
+    .action(async (from: string, to: string, _options, command: Command) => {
+      const { copy } = await import('./copy.ts');
+      finish(await copy(environment, from, to, command.optsWithGlobals()));
+    });
+}
+
+function generationCommands(ladder: Command, environment: Environment, finish: Finish): void {
+  const routed = (command: Command): Command =>
+    changing(command)
+      .requiredOption('--host <host>', 'the host name to switch')
+      .requiredOption('--service <name>', 'the service to route the host to')
+      .addOption(new Option('--port <port>', 'its port').argParser(portNumber).makeOptionMandatory())
+      .option('--tls <certificate>', 'the name of the host’s certificate')
+      .addOption(deadline());
+  routed(ladder.command('raise'))
+    .description('create a new generation of a slot, then switch the host to it')
+    .argument('<slot>', 'the slot', slotName)
+    .requiredOption('--manifests <directory>', 'a file PHASE.yaml for each phase')
+    .action(async (slot: string, _options, command: Command) => {
+      const { raise } = await import('./generation.ts');
+      finish(await raise(environment, slot, command.optsWithGlobals()));
+    });
+  routed(ladder.command('switch'))
+    .description('switch a host to another generation of its slot')
+    .argument('<slot>', 'the slot', slotName)
+    .argument('<to>', 'the generation')
+    .action(async (slot: string, to: string, _options, command: Command) => {
+      const { switchTo } = await import('./generation.ts');
+      finish(await switchTo(environment, slot, to, command.optsWithGlobals()));
+    });
+  for (const [name, what] of [
+    ['sleep', 'scale a slot to zero; no host may route to it'],
+    ['wake', 'restore a slot’s replica counts and wait until it is ready'],
+  ] as const) {
+    changing(ladder.command(name))
+      .description(what)
+      .argument('<slot>', 'the slot', slotName)
+      .option('--namespace <namespace>', 'one of its generations')
+      .addOption(deadline())
+      .action(async (slot: string, _options, command: Command) => {
+        const steps = await import('./generation.ts');
+        finish(await steps[name](environment, slot, command.optsWithGlobals()));
+      });
+  }
+}
+
+function bundleCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const bundle = idunn.command('bundle').description('manage bundles: data sealed in one file, with a manifest');
+  reading(bundle.command('seal'))
+    .description('create a bundle from the data of a running slot')
+    .argument('<slot>', 'the slot', slotName)
+    .argument('<file>', 'the bundle to write; its manifest is FILE.json')
+    .option('--dry-run', 'print the plan and change nothing')
+    .addOption(scratch())
+    .action(async (slot: string, file: string, _options, command: Command) => {
+      const { sealSlot } = await import('./copy.ts');
+      finish(await sealSlot(environment, slot, file, command.optsWithGlobals()));
+    });
+  bundle
+    .command('verify')
+    .description('check that a bundle is intact and complete')
+    .argument('<file>', 'the bundle')
+    .action(async (file: string, _options, command: Command) => {
+      const { verifyBundle } = await import('./copy.ts');
+      finish(await verifyBundle(environment, file, command.optsWithGlobals()));
+    });
+  bundle
+    .command('unseal')
+    .description('extract a bundle into a new directory')
+    .argument('<file>', 'the bundle')
+    .argument('<directory>', 'the directory to create')
+    .option('--accept-incomplete', 'extract even if the capture was incomplete')
+    .option('--accept-corrupt', 'extract even if the bundle is corrupt')
+    .option('--dry-run', 'print the plan and change nothing')
+    .action(async (file: string, directory: string, _options, command: Command) => {
+      const { unsealBundle } = await import('./copy.ts');
+      finish(await unsealBundle(environment, file, directory, command.optsWithGlobals()));
+    });
+  bundle
+    .command('show')
+    .description('print a bundle’s manifest without reading the bundle')
+    .argument('<file>', 'the bundle')
+    .action(async (file: string, _options, command: Command) => {
+      const { showBundle } = await import('./copy.ts');
+      finish(await showBundle(environment, file, command.optsWithGlobals()));
+    });
+}

@@ -1,0 +1,47 @@
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { reasonIn } from '../region/members.ts';
+import { confirmName } from '../render/confirm.ts';
+import { destroyedWarning, renderInvitation, renderMachineList, renderMachineRemoval } from './render.ts';
+
+interface MachineOptions extends CommonOptions {
+  readonly reason?: string;
+  readonly destroyed?: boolean;
+  readonly confirm?: string;
+}
+
+/** `idunn machine add NAME`. */
+export async function machineAdd(environment: Environment, name: string, options: MachineOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, opened.value.client.addMachine({ name, ...reasonIn(options) }), renderInvitation);
+}
+
+/** `idunn machine list`. */
+export async function machineList(environment: Environment, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.machines(), (value) => renderMachineList(value, environment.nowMs(), style));
+}
+
+/** `idunn machine remove NAME`. A false `--destroyed` makes two writers, so the name is confirmed first. */
+export async function machineRemove(environment: Environment, name: string, options: MachineOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json } = opened.value;
+  const { destroyed = false } = options;
+  if (destroyed) {
+    const listed = await client.machines();
+    if (!listed.ok) return refuse(environment, json, listed.refusal);
+    // The daemon refuses a name that it does not know, so nobody need confirm that.
+    const machine = listed.value.machines.find((one) => one.name === name);
+    if (machine !== undefined) {
+      const warning = destroyedWarning(machine, environment.nowMs());
+      const question = { name, command: `idunn machine remove ${name} --destroyed`, warning };
+      const unconfirmed = await confirmName(opened.value, question, options.confirm);
+      if (unconfirmed !== null) return unconfirmed;
+    }
+  }
+  return show(opened.value, client.removeMachine(name, { destroyed, ...reasonIn(options) }), renderMachineRemoval);
+}

@@ -1,0 +1,68 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { type Finish, reason } from '../program/options.ts';
+
+const URL = 'an S3 bucket, such as https://s3.example.org/BUCKET';
+const KEY = 'the file with the secret age key';
+const ACCESS_HELP = `
+The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….`;
+
+const withAccess = (command: Command): Command =>
+  command
+    .argument('<url>', URL)
+    .option('--credentials-file <file>', 'read the bucket’s key from this file')
+    .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
+    .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority')
+    .addHelpText('after', ACCESS_HELP);
+
+const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+
+/** The commands that bring backups to a bucket and back. */
+export function offsiteCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const offsite = idunn.command('offsite').description('keep encrypted backups in an S3 bucket, and restore from it');
+  withAccess(offsite.command('init').description('test a bucket, make a key, and send all backups there from now on'))
+    .option('--key <file>', `${KEY}; it is made if it is missing (default: ~/idunn-offsite.key)`)
+    .option('--recipient <age1…>', 'encrypt to this public age key, and make none; may be repeated', collect)
+    .action(async (url: string, _options, command: Command) => {
+      const { offsiteInit } = await import('./commands.ts');
+      finish(await offsiteInit(environment, url, command.optsWithGlobals()));
+    });
+  offsite
+    .command('list')
+    .description('list the backups in the bucket, and those that wait for their upload')
+    .action(async (_options, command: Command) => {
+      const { offsiteList } = await import('./commands.ts');
+      finish(await offsiteList(environment, command.optsWithGlobals()));
+    });
+  offsite
+    .command('backup')
+    .description('back up every target and the fleet now, and wait until all is in the bucket')
+    .addOption(reason)
+    .action(async (_options, command: Command) => {
+      const { offsiteBackup } = await import('./commands.ts');
+      finish(await offsiteBackup(environment, command.optsWithGlobals()));
+    });
+  offsite
+    .command('fetch')
+    .description('download and decrypt one backup, for idunn restore')
+    .argument('<backup>', 'a target for its newest backup, or a name that idunn offsite list shows')
+    .requiredOption('--key <file>', KEY)
+    .option('--to <directory>', 'where the file goes (default: the current directory)')
+    .action(async (name: string, _options, command: Command) => {
+      const { offsiteFetch } = await import('./commands.ts');
+      finish(await offsiteFetch(environment, name, command.optsWithGlobals()));
+    });
+  withAccess(
+    offsite.command('restore').description('on a new machine: bring back the fleet, its data and its services'),
+  )
+    .requiredOption('--key <file>', KEY)
+    .option('--source <folder>', 'which fleet or machine, where the bucket holds several')
+    .option('--skip <backup>', 'take the backup before this one, as when it is damaged; may be repeated', collect)
+    .option('--yes', 'do not ask whether the old machine has stopped')
+    .option('--confirm <name>', 'the fleet’s id, to replace records and keys that are here')
+    .option('--no-setup', 'start the daemon in the background, without the users and the unit of idunn setup')
+    .action(async (url: string, _options, command: Command) => {
+      const { offsiteRestore } = await import('./restore.ts');
+      finish(await offsiteRestore(environment, url, command.optsWithGlobals()));
+    });
+}

@@ -1,0 +1,112 @@
+import type { DeepReadonly, FleetRecovery, Offsite, OffsiteFetched, OffsiteRestore } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
+import { printable } from '../render/print.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { bytes, dateTimeOf, plural } from '../render/words.ts';
+
+const done = (what: string, style: Style): string => style.good(`${signsOf(style).yes} ${what}:`);
+
+function scheduled({ schedule: { cron, timeZone, keepDays, nextAt } }: Offsite): string {
+  const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
+  return `Scheduled at "${cron}" (${timeZone}), keeping the backups of ${plural(keepDays, 'day')}.${next}`;
+}
+
+const lacking = ({ lacks }: Offsite, style: Style): string[] =>
+  lacks.map((one) => `${style.note('not in the bucket:')} ${printable(one)}`);
+
+export function renderInit(
+  offsite: Offsite,
+  {
+    keyFile,
+    isNew,
+    changesKey,
+  }: { readonly keyFile: string | null; readonly isNew: boolean; readonly changesKey: boolean },
+  style: Style,
+): string[] {
+  return [
+    `${done('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
+    scheduled(offsite),
+    `${isNew ? 'What serves is backed up now; ' : ''}idunn offsite list shows what has arrived.`,
+    ...lacking(offsite, style),
+    ...(changesKey
+      ? [
+          `${style.bold('A new key opens no backup yet.')} Run idunn offsite backup now.`,
+          'Keep the old key: the backups that are in the bucket open only with it.',
+        ]
+      : []),
+    ...(keyFile === null
+      ? []
+      : [
+          '',
+          `${style.bold('Without the key, nobody can open the backups.')} It is in ${printable(keyFile)}.`,
+          'Copy it into your password manager, with the bucket’s access key. The server does not need the file.',
+        ]),
+  ];
+}
+
+export function renderOffsite(offsite: Offsite, style: Style): string[] {
+  const { bucket, backups, source, waiting } = offsite;
+  const head = ['taken', 'size', 'from', 'backup'].map((word) => style.dim(word));
+  const rows = backups.map((one) =>
+    [dateTimeOf(one.takenAt), bytes(one.bytes), one.source === source ? 'this machine' : one.source, one.name].map(
+      printable,
+    ),
+  );
+  return [
+    ...(rows.length === 0 ? [`${printable(bucket)} holds no backup of this fleet yet.`] : table([head, ...rows])),
+    ...waiting.map((file) => `${style.note('waits for its upload:')} ${printable(file)}`),
+    ...lacking(offsite, style),
+    scheduled(offsite),
+  ];
+}
+
+export function renderUploaded(offsite: Offsite, style: Style): string[] {
+  const own = offsite.backups.filter(({ source }) => source === offsite.source);
+  if (own.length === 0) return ['Nothing was uploaded: no target has served on this machine yet.'];
+  const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));
+  return [
+    `${done('uploaded', style)} to ${printable(offsite.bucket)}`,
+    ...table(newest.map((one) => [`  ${one.subject}`, dateTimeOf(one.takenAt), bytes(one.bytes)])),
+    ...lacking(offsite, style),
+  ];
+}
+
+export function renderFetched({ backup, file }: OffsiteFetched, style: Style): string[] {
+  const what = backup.subject.endsWith('.fleet') ? '--fleet' : backup.subject;
+  return [
+    `${done('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
+    printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
+  ];
+}
+
+export function renderRecovered({ restored, source }: FleetRecovery, style: Style): string[] {
+  const { backup, directory, kept } = restored;
+  return [
+    `${done('restored', style)} fleet ${style.bold(printable(backup.fleet))} as of ${dateTimeOf(backup.takenAt)}`,
+    ...table([
+      ['  from', printable(source)],
+      ['  in', printable(directory)],
+      ...kept.map((file) => [`  ${style.note('kept')}`, `${printable(file)}, which differs from that of the backup`]),
+    ]),
+  ];
+}
+
+export function renderRestore({ targets }: DeepReadonly<OffsiteRestore>, style: Style): string[] {
+  const words = {
+    serving: style.good('serves'),
+    'not-started': style.note('not started'),
+    failed: style.bad('failed'),
+  };
+  const rows = targets.map(({ target, outcome, dataAsOf, note }) => [
+    target,
+    words[outcome],
+    printable([dataAsOf === null ? [] : `Its data is of ${dateTimeOf(dataAsOf)}.`, note ?? []].flat().join(' ')),
+  ]);
+  const hasFailed = targets.some(({ outcome }) => outcome === 'failed');
+  return [
+    '',
+    ...table(rows),
+    ...(hasFailed ? ['Remove the cause and run this command again; it goes on from here.'] : []),
+  ];
+}

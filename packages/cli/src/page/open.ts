@@ -1,0 +1,134 @@
+import { once } from 'node:events';
+import type { PageLink, PageRole, Sessions } from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse, show, withSuggestion } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { instantMs } from '../program/when.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { table } from '../render/table.ts';
+import { browserOf, sendBrowser } from './browser.ts';
+import { openStarted } from './first-start.ts';
+import { portsFor, startRelay } from './relay.ts';
+
+export interface OpenOptions extends CommonOptions {
+  readonly role?: readonly PageRole[];
+  readonly for?: string;
+  readonly expires?: string;
+  readonly port?: number;
+  readonly print?: boolean;
+  readonly reason?: string;
+}
+
+/** `idunn open [TARGET]`. */
+export async function open(environment: Environment, target: string | undefined, options: OpenOptions) {
+  const json = options.json ?? false;
+  const opened = await openStarted(environment, options);
+  if (!opened.ok) return refuse(environment, json, opened.refusal);
+  const { client, located, server } = opened.value;
+  const page = await client.page();
+  if (!page.ok) {
+    const isOlder = page.refusal.code === 'request-invalid';
+    const remedy = isOlder ? 'The daemon is older than the page: run idunn upgrade.' : page.refusal.remedy;
+    return refuse(environment, json, { ...page.refusal, remedy });
+  }
+  const { origin, problem } = page.value;
+  if (problem !== null) printLines(environment.err, [`${problem.code}: ${problem.reason} A relay takes its place.`]);
+  // A server's loopback is not ours.
+  const isDirect = options.port === undefined && origin?.startsWith(server === undefined ? 'http' : 'https') === true;
+  const ports = options.port === undefined ? portsFor(located.directory) : [options.port];
+  const relay = isDirect ? null : await startRelay(client, ports);
+  if (relay?.ok === false) return refuse(environment, json, relay.refusal);
+  const stop = new AbortController();
+  const stopListening = environment.onInterrupt(() => stop.abort());
+  try {
+    const nowMs = environment.nowMs();
+    const link = await client.pageLink({
+      roles: [...(options.role ?? ['operate'])],
+      ...(target !== undefined && { target }),
+      ...(relay !== null && { port: relay.value.port }),
+      ...(options.for !== undefined && { person: options.for }),
+      ...(options.reason !== undefined && { reason: options.reason }),
+      ...(options.expires !== undefined && { lifetimeMs: instantMs(options.expires, nowMs) - nowMs }),
+    });
+    if (!link.ok) return refuse(environment, json, withSuggestion(link.refusal));
+    if (relay !== null) relay.value.session = link.value.id;
+    if (json) printJson(environment, link.value);
+    else {
+      printLines(environment.out, [link.value.url]);
+      printLines(environment.err, adviceOn(link.value, opened.value, relay !== null));
+    }
+    // A link for somebody else is not ours to spend.
+    const browser = json || options.print || options.for !== undefined ? null : browserOf(environment);
+    const came = browser === null || (await sendBrowser(environment, browser, link.value.url, stop.signal));
+    if (!came && !stop.signal.aborted) printLines(environment.err, [`${browser} opened no browser: use the link.`]);
+    if (relay === null) return EXIT.done;
+    if (!stop.signal.aborted) await once(stop.signal, 'abort');
+    stopListening();
+    // Only to keep the list true: without its relay the session is of no use.
+    await client.endSessions({ id: link.value.id, reason: 'idunn open has ended' });
+    return EXIT.done;
+  } finally {
+    stopListening();
+    relay?.value.close();
+  }
+}
+
+const minuteOf = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)}`;
+
+/** What a person needs to know beside the link. */
+export function adviceOn(
+  link: PageLink,
+  { environment, server }: Pick<Context, 'server'> & { environment: Pick<Environment, 'variable' | 'user' | 'root'> },
+  isRelayed: boolean,
+): string[] {
+  const { protocol, host, port } = new URL(link.url);
+  const until = `${minuteOf(link.expiresAt).slice(11)} UTC`;
+  const lines = [`The link logs in once, until ${until}, as ${link.actor} with the role ${link.roles.join(', ')}.`];
+  const [, , address, sshPort = '22'] = environment.variable('SSH_CONNECTION')?.split(' ') ?? [];
+  // sudo drops SSH_CONNECTION.
+  const caller = environment.root ? environment.variable('SUDO_USER') : undefined;
+  if (protocol === 'http:' && server === undefined && (address ?? caller) !== undefined) {
+    const user = caller ?? environment.user.name;
+    const name = address?.includes(':') ? `[${address}]` : (address ?? 'SERVER');
+    const [flag, suffix] = sshPort === '22' ? ['', ''] : [` -p ${sshPort}`, `:${sshPort}`];
+    lines.push(
+      'If your browser is on another computer, run this there first:',
+      `  ssh -N -L ${port}:${host}${flag} ${user}@${address ?? name}`,
+      'Where Idunn is installed there, one command does it all:',
+      `  idunn --host ssh${caller === undefined ? '' : '+sudo'}://${user}@${name}${suffix} open`,
+    );
+  }
+  return isRelayed ? [...lines, 'The page and its session last while this command runs; Ctrl-C ends them.'] : lines;
+}
+
+function renderSessions({ sessions }: Sessions, none: string): string[] {
+  const rows = sessions.map(({ id, state, actor, roles, origin, expiresAt }) => [
+    id,
+    state === 'link' ? 'unused link' : 'logged in',
+    printable(actor),
+    roles.join(','),
+    origin,
+    minuteOf(expiresAt),
+  ]);
+  return rows.length === 0 ? [none] : table([['id', 'state', 'who', 'roles', 'at', 'expires (UTC)'], ...rows]);
+}
+
+/** `idunn session list`. */
+export async function listSessions(environment: Environment, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, opened.value.client.sessions(), (all) => renderSessions(all, 'Nobody is logged in.'));
+}
+
+/** `idunn session end ID|--all`. */
+export async function endSessions(environment: Environment, id: string | null, options: OpenOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const ended = opened.value.client.endSessions({
+    id,
+    ...(options.reason !== undefined && { reason: options.reason }),
+  });
+  return show(opened.value, ended, ({ sessions }) =>
+    sessions.length === 0 ? ['Nobody was logged in.'] : sessions.map((one) => `ended ${one.id} of ${one.actor}`),
+  );
+}

@@ -1,0 +1,62 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { momentName, portNumber, targetName } from '../program/arguments.ts';
+import { type Finish, reason } from '../program/options.ts';
+import { instantMs } from '../program/when.ts';
+
+function roles(text: string, before: readonly string[] = []): readonly string[] {
+  const named = text.split(',');
+  if (named.every((role) => /^(?:view|operate|steward:[a-z0-9][a-z0-9-]{0,62})$/.test(role))) {
+    return [...before, ...named];
+  }
+  throw new InvalidArgumentError('Expected view, operate or steward:TARGET.');
+}
+
+function personName(text: string): string {
+  if (/^[\p{L}\p{M}\p{N}._@+' -]{1,64}$/u.test(text)) return text;
+  throw new InvalidArgumentError('Expected a name or an e-mail address of up to 64 characters.');
+}
+
+function sessionEnd(text: string, nowMs: number): string {
+  const endMs = instantMs(momentName(text), nowMs);
+  if (endMs >= instantMs('1s', nowMs) && endMs <= instantMs('30d', nowMs)) return text;
+  throw new InvalidArgumentError('A session ends in the future, and lasts at most 30 days.');
+}
+
+export function pageCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('open')
+    .description('open the page in a browser, by a link that logs in once')
+    .argument('[target]', 'open it at this target', targetName)
+    .option('--role <role>', 'view, operate or steward:TARGET; may be repeated (default: operate)', roles)
+    .option('--for <name>', 'whom the link is for; the history shows it, and no browser opens', personName)
+    .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', (text) =>
+      sessionEnd(text, environment.nowMs()),
+    )
+    .option('--port <port>', 'relay this port of 127.0.0.1 (default: one that follows from the fleet)', portNumber)
+    .option('--print', 'only print the link; open no browser')
+    .addOption(reason)
+    .action(async (target: string | undefined, _options, command: Command) => {
+      const { open } = await import('./open.ts');
+      finish(await open(environment, target, command.optsWithGlobals()));
+    });
+  const session = idunn.command('session').description('list and end the logins to the page');
+  session
+    .command('list')
+    .description('list the sessions, and the links that are not used yet')
+    .action(async (_options, command: Command) => {
+      const { listSessions } = await import('./open.ts');
+      finish(await listSessions(environment, command.optsWithGlobals()));
+    });
+  session
+    .command('end')
+    .description('end a session or an unused link at once')
+    .argument('[id]', 'an id from session list')
+    .option('--all', 'end every session and link')
+    .addOption(reason)
+    .action(async (id: string | undefined, { all = false }: { all?: boolean }, command: Command) => {
+      if (all === (id !== undefined)) command.error('error: give either an id or --all');
+      const { endSessions } = await import('./open.ts');
+      finish(await endSessions(environment, id ?? null, command.optsWithGlobals()));
+    });
+}

@@ -1,0 +1,132 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { machineName, regionName, targetName } from '../program/arguments.ts';
+import { detach, type Finish, reason, timeout } from '../program/options.ts';
+
+const INIT_HELP = `
+The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….
+Make a key for this region alone: whoever can write to the bucket decides for the region.
+A service takes part once its binding has [region], and it was deployed with it.`;
+
+const withMembership = (command: Command): Command =>
+  command
+    .requiredOption('--address <ip[:port]>', 'where the other machines reach this one, in a private network')
+    .option('--machine <name>', 'this machine’s name in the region (default: its host name)', machineName)
+    .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority');
+
+/** The commands for several machines that share one bucket. */
+export function regionCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const region = idunn.command('region').description('join machines through one bucket, so that services can move');
+  withMembership(
+    region
+      .command('init')
+      .description('test a bucket, make a region in it, and print the code for the other machines')
+      .argument('<url>', 'an S3 bucket, such as https://s3.example.org/BUCKET'),
+  )
+    .option('--name <name>', 'the region’s name (default: the fleet’s id)', regionName)
+    .option('--credentials-file <file>', 'read the bucket’s key from this file, now and from then on')
+    .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
+    .addHelpText('after', INIT_HELP)
+    .action(async (url: string, _options, command: Command) => {
+      const { regionInit } = await import('./enter.ts');
+      finish(await regionInit(environment, url, command.optsWithGlobals()));
+    });
+  withMembership(
+    region.command('join').description('join a region; its code is asked for, or read from standard input'),
+  )
+    // Commander would repeat a stray word, and that word would be the code.
+    .allowExcessArguments()
+    .action(async (_options, command: Command) => {
+      if (command.args.length > 0) {
+        command.error('error: other users can read a command line; paste the code when asked, or pipe it in');
+      }
+      const { regionJoin } = await import('./enter.ts');
+      finish(await regionJoin(environment, command.optsWithGlobals()));
+    });
+  region
+    .command('code')
+    .description('print the code by which a machine joins; treat it as a password')
+    .action(async (_options, command: Command) => {
+      const { regionCode } = await import('./enter.ts');
+      finish(await regionCode(environment, command.optsWithGlobals()));
+    });
+  region
+    .command('ended')
+    .description('say that a silent machine is off, so that the others take its services; needs a terminal')
+    .argument('<machine>', 'a member', machineName)
+    .addOption(reason)
+    .action(async (machine: string, _options, command: Command) => {
+      const { regionEnded } = await import('./members.ts');
+      finish(await regionEnded(environment, machine, command.optsWithGlobals()));
+    });
+  region
+    .command('leave')
+    .description('take a machine that has no service of the region out of it')
+    .argument('[machine]', 'a member that is gone for good (default: this machine)', machineName)
+    .addOption(reason)
+    .action(async (machine: string | undefined, _options, command: Command) => {
+      const { regionLeave } = await import('./members.ts');
+      finish(await regionLeave(environment, machine ?? null, command.optsWithGlobals()));
+    });
+  region
+    .command('rekey')
+    .description('give every member a new region key, after a machine has left or lost its key')
+    .addOption(reason)
+    .action(async (_options, command: Command) => {
+      const { regionRekey } = await import('./rekey.ts');
+      finish(await regionRekey(environment, command.optsWithGlobals()));
+    });
+  region
+    .command('dismiss')
+    .description('delete the data that this machine kept of a service after a failover')
+    .argument('<service>', 'a service of the region', targetName)
+    .option('--confirm <name>', 'the service’s name, instead of typing it')
+    .addOption(reason)
+    .action(async (service: string, _options, command: Command) => {
+      const { regionDismiss } = await import('./members.ts');
+      finish(await regionDismiss(environment, service, command.optsWithGlobals()));
+    });
+  moveCommands(idunn, environment, finish);
+  idunn
+    .command('update')
+    .description('for the scripts of a package that replaces Idunn')
+    .command('begin')
+    .description('keep this machine out of every move until its daemon starts again; refused during a move')
+    .action(async (_options, command: Command) => {
+      const { updateBegin } = await import('./update.ts');
+      finish(await updateBegin(environment, command.optsWithGlobals()));
+    });
+}
+
+function moveCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const following = (command: Command): Command => command.addOption(reason).addOption(detach).addOption(timeout);
+  following(
+    idunn
+      .command('drain')
+      .description('move every service of the region off a machine, and give it no new one')
+      .argument('<machine>', 'a member', machineName)
+      .option('--end', 'let the machine take services again'),
+  ).action(async (machine: string, _options, command: Command) => {
+    const { drain } = await import('./moves.ts');
+    finish(await drain(environment, machine, command.optsWithGlobals()));
+  });
+  following(
+    idunn
+      .command('move')
+      .description('move a service, with its data, to another machine of the region')
+      .argument('<service>', 'a service of the region', targetName)
+      .argument('[machine]', 'a member (default: the best one)', machineName),
+  ).action(async (service: string, machine: string | undefined, _options, command: Command) => {
+    const { move } = await import('./moves.ts');
+    finish(await move(environment, service, machine ?? null, command.optsWithGlobals()));
+  });
+  following(
+    idunn
+      .command('rebalance')
+      .description('move services until the machines of the region are evenly loaded')
+      .option('--dry-run', 'print the moves; change nothing'),
+  ).action(async (_options, command: Command) => {
+    const { rebalance } = await import('./moves.ts');
+    finish(await rebalance(environment, command.optsWithGlobals()));
+  });
+}

@@ -1,0 +1,40 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { buildName, reasonText, targetName, wholeNumber } from '../program/arguments.ts';
+import { detach, type Finish, reason } from '../program/options.ts';
+import { withPreconditions } from '../program/preconditions.ts';
+
+/** The subcommands of `idunn release` that show and change the life of builds. */
+export function lifeCommands(release: Command, environment: Environment, finish: Finish): void {
+  const life = () => import('./life.ts');
+  const about = (verb: string, description: string): Command =>
+    release.command(verb).description(description).argument('<build>', 'a build, or its first digits', buildName);
+  const why = ['--reason <text>', 'why; idunn history and every refusal show it', reasonText] as const;
+  const action =
+    (name: 'showLife' | 'revoke' | 'retire' | 'admit') => async (build: string, _options: unknown, command: Command) =>
+      finish(await (await life())[name](environment, build, command.optsWithGlobals()));
+
+  release
+    .command('list')
+    .description('list the builds of the fleet, or the releases that a target can roll back to')
+    .argument('[target]', 'a target', targetName)
+    .action(async (target: string | undefined, _options, command: Command) => {
+      if (target === undefined) return finish(await (await life()).listLives(environment, command.optsWithGlobals()));
+      const { listReleases } = await import('../deploy/rollback.ts');
+      finish(await listReleases(environment, target, command.optsWithGlobals()));
+    });
+  about('show', 'show the state of a build, and which targets use it').action(action('showLife'));
+  withPreconditions(about('revoke', 'end a build on every target, and keep it from coming back'))
+    .requiredOption(...why)
+    .addOption(new Option('--stop', 'take down each target that serves it').conflicts('replace'))
+    .option('--replace', 'first promote another retained build on each target that serves it')
+    .addOption(detach)
+    .option('--timeout <seconds>', 'stop following after this many seconds (default: 300)', wholeNumber)
+    .action(action('revoke'));
+  withPreconditions(about('retire', 'let a build go on running, but deploy it no more'))
+    .addOption(reason)
+    .action(action('retire'));
+  withPreconditions(about('admit', 'allow a retired or revoked build again; nothing starts'))
+    .requiredOption(...why)
+    .action(action('admit'));
+}

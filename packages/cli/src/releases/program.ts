@@ -1,0 +1,32 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { packageCommands } from '../packages/program.ts';
+import { retainedName, targetName } from '../program/arguments.ts';
+import { OR_HERE, targetHere } from '../program/here.ts';
+import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
+import { lifeCommands } from './life-program.ts';
+
+export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  withCommandOptions(
+    idunn
+      .command('rollback')
+      .description('go back to an earlier release and its settings, without a build')
+      .argument('[target]', `a target ${OR_HERE}`, targetName)
+      .option(
+        '--to <build>',
+        'a build, commit or release from idunn release list (default: the previous release)',
+        retainedName,
+      )
+      .addOption(allowBreakingOption())
+      .addOption(verbose),
+  ).action(async (named: string | undefined, _options, command: Command) => {
+    const target = named ?? (await targetHere(environment, command));
+    const { rollback } = await import('../deploy/rollback.ts');
+    finish(await rollback(environment, target, command.optsWithGlobals()));
+  });
+  const release = idunn
+    .command('release')
+    .description('show builds, revoke, retire or admit them, and push or pull them');
+  lifeCommands(release, environment, finish);
+  packageCommands(release, environment, finish);
+}

@@ -1,0 +1,72 @@
+import type { BuildLife, LifeAnswer, LifeList } from '@idunn/client';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { dateTimeOf, short } from '../render/words.ts';
+
+function stateOf({ state, replacing }: BuildLife, style: Style): string {
+  if (state === 'admitted') return style.good(state);
+  return style.bad(replacing ? 'being replaced' : state);
+}
+
+const usesOf = ({ uses }: BuildLife): string => uses.map(({ target, role }) => `${target} (${role})`).join(', ');
+
+export function renderLives({ builds }: LifeList, style: Style): string[] {
+  if (builds.length === 0) return ['There is no build yet; idunn up TARGET makes the first.'];
+  const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', 'TARGETS', 'REASON'].map((head) => style.dim(head));
+  const rows = builds.map((life) => [
+    short(life.build),
+    short(life.source.commit),
+    stateOf(life, style),
+    dateTimeOf(life.since),
+    printable(life.actor),
+    usesOf(life) || 'none',
+    printable(life.reason ?? ''),
+  ]);
+  return table([heads, ...rows]).map((line) => line.trimEnd());
+}
+
+function trustRows({ target, trust }: BuildLife['uses'][number]): string[][] {
+  if (trust === undefined) return [];
+  const name = `trust of ${target}`;
+  if (trust.kind !== 'trusted') {
+    const { code, reason, remedy } = trust.why;
+    return [[name, printable(`${trust.kind} (${code}): ${reason} ${remedy}`)]];
+  }
+  const facts = Object.entries(trust.facts).map(([fact, value]) => [`  ${fact}`, printable(value)]);
+  return [[name, `passes the policy ${trust.policy}`], ...facts];
+}
+
+export function renderLife(life: LifeAnswer, style: Style): string[] {
+  const { build, source, actor, reason, since, failure, sameSource } = life;
+  const why = reason === null ? '' : `: ${reason}`;
+  const rows = [
+    ['build', build],
+    ['state', `${stateOf(life, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
+    ['commit', source.commit],
+    ['source', `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
+    ['package', life.package ?? ''],
+    ['targets', usesOf(life) || 'none'],
+    ...life.uses.flatMap(trustRows),
+    ['same source', sameSource.map((one) => short(one)).join(', ')],
+    ['not replaced', printable(failure?.reason ?? '')],
+    ['generation', `${life.generation}, at state version ${life.stateVersion}`],
+  ].flatMap(([name = '', value = '']) => (value === '' ? [] : [[style.dim(name), value]]));
+  return [...table(rows), ...unseenLines(life)];
+}
+
+export const unseenLines = ({ unseen }: BuildLife): string[] =>
+  unseen.map(({ target, waitsOn }) => printable(`${target} waits on ${waitsOn.replace(/\.$/, '')}.`));
+
+/** What a command has come to, and what is left to do. */
+export function renderChange(life: LifeAnswer): string[] {
+  const { state, uses, replacing, unseen, sameSource, changed } = life;
+  const build = `Build ${short(life.build)}`;
+  if (replacing) return [`${build} is retired, and Idunn revokes it once no target serves it.`];
+  const head = `${build} ${changed === false ? 'was already' : 'is'} ${state}.`;
+  if (state === 'admitted') return [`${head} Nothing was started; idunn up or idunn rollback --to deploys it.`];
+  const serving = uses.filter(({ role }) => role === 'serves').map(({ target }) => target);
+  if (state === 'retired') return [serving.length === 0 ? head : `${head} It goes on serving ${serving.join(', ')}.`];
+  const others = sameSource.map((one) => `Build ${short(one)} has the same source, and is not revoked.`);
+  return [unseen.length === 0 ? `${head} It has no route, lease or process left.` : head, ...others];
+}

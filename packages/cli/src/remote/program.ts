@@ -1,0 +1,97 @@
+import { type Command, CommanderError, InvalidArgumentError } from 'commander';
+import { isTenant, refuse, useServer } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { accessName, targetName } from '../program/arguments.ts';
+import type { Finish } from '../program/options.ts';
+import { HOST_FORM, hostOf, type SshHost } from './host.ts';
+import { needsLinux, notRemote, worksRemotely } from './reach.ts';
+
+function hostName(text: string): SshHost {
+  const host = hostOf(text);
+  if (host === null) throw new InvalidArgumentError(HOST_FORM);
+  return host;
+}
+
+export const wordsOf = (command: Command): string[] =>
+  command.parent ? [...wordsOf(command.parent), command.name()] : [];
+
+export const givenOptions = (command: Command): string[] =>
+  Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli');
+
+/** `--host`: sends a command to the server, or refuses it before it has touched anything. */
+export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
+  // The ladder's generations have a --host of their own, which a global option would take from them.
+  const [first, second = ''] = environment.argv.filter((word, at, all) => word[0] !== '-' && all[at - 1] !== '--fleet');
+  const isLadder = first === 'ladder' && ROUTED.has(second);
+  if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
+  const variable = (name: string): string | null => environment.variable(name) || null;
+  const endWith = (code: number): never => {
+    finish(code);
+    throw new CommanderError(0, ANSWERED, '');
+  };
+  idunn.hook('preAction', async (_idunn, action) => {
+    const command = wordsOf(action).join(' ');
+    const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
+    const named = variable('IDUNN_HOST');
+    const isLocal = options.host === undefined && named === null;
+    if (command === 'bridge' || (isLocal && environment.isLinux)) return;
+    // Completion opens no connection, and this machine's targets would be the wrong ones.
+    if (command.startsWith('__')) endWith(0);
+    if (isLocal) {
+      const refusal = isTenant(environment) ? null : needsLinux(command, givenOptions(action), environment.argv);
+      return refusal === null ? undefined : endWith(refuse(environment, options.json ?? false, refusal));
+    }
+    const host = options.host ?? hostOf(named ?? '') ?? idunn.error(`error: IDUNN_HOST is invalid. ${HOST_FORM}`);
+    const configuration = variable('IDUNN_SSH_CONFIG');
+    const fleet = options.fleet === undefined ? variable('IDUNN_FLEET') : null;
+    if (!worksRemotely(command, givenOptions(action))) {
+      const refusal = notRemote({ command, argv: environment.argv, host, configuration, fleet });
+      endWith(refuse(environment, options.json ?? false, refusal));
+    }
+    const { SshTunnel } = await import('./tunnel.ts');
+    useServer(environment, new SshTunnel(environment, { host, configuration, fleet: options.fleet ?? fleet }));
+  });
+}
+
+const ROUTED: ReadonlySet<string> = new Set(['raise', 'switch']);
+
+/** The code of the error that ends a command which is answered before its action. */
+export const ANSWERED = 'idunn.answered';
+
+/** The server's side: restricted keys, and what ssh starts. */
+export function accessCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const access = idunn.command('access').description('manage ssh keys that may only deploy one target');
+  const subcommand = (name: string, description: string): Command =>
+    access
+      .command(name)
+      .description(description)
+      .option('--file <file>', 'the authorized_keys file (default: ~/.ssh/authorized_keys)');
+  subcommand('add', 'let a key run up for one target, and nothing else')
+    .argument('<target>', 'a target', targetName)
+    .argument('<name>', 'the key’s name, which idunn history shows', accessName)
+    .argument('[public-key]', 'the file of the public key; - is standard input', '-')
+    .option('--print', 'print the line instead of adding it')
+    .action(async (target: string, name: string, file: string, _options, command: Command) => {
+      const { addAccess } = await import('./access.ts');
+      finish(await addAccess(environment, { target, name }, file, command.optsWithGlobals()));
+    });
+  subcommand('list', 'list the restricted keys').action(async (_options, command: Command) => {
+    const { listAccess } = await import('./access.ts');
+    finish(await listAccess(environment, command.optsWithGlobals()));
+  });
+  subcommand('remove', 'remove a restricted key')
+    .argument('<name>', 'a name from access list', accessName)
+    .action(async (name: string, _options, command: Command) => {
+      const { removeAccess } = await import('./access.ts');
+      finish(await removeAccess(environment, name, command.optsWithGlobals()));
+    });
+  idunn
+    .command('bridge', { hidden: true })
+    .description('carry the daemon’s API over the standard streams; ssh starts it for --host')
+    .option('--key <name>', 'the name of the restricted key that logged in', accessName)
+    .option('--target <target>', 'the target that the key may deploy', targetName)
+    .action(async (_options, command: Command) => {
+      const { bridge } = await import('./bridge.ts');
+      finish(await bridge(environment, command.optsWithGlobals()));
+    });
+}

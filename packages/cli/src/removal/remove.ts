@@ -1,0 +1,113 @@
+import type { Removal } from '@idunn/client';
+import { refusal } from '@idunn/kernel';
+import { takeBackup } from '../backups/backup.ts';
+import { whyNoPlace } from '../backups/backup-place.ts';
+import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
+import type { OperationOptions } from '../deploy/restart.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { run } from '../follow/submit.ts';
+import { confirmName } from '../render/confirm.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { renderLeftovers, renderRemoval } from './render.ts';
+
+export interface RemoveOptions extends OperationOptions {
+  readonly confirm?: string;
+  readonly deleteState?: boolean;
+  /** Left out: a person is asked. */
+  readonly backup?: boolean;
+  readonly backupTo?: string;
+}
+
+/** `idunn remove TARGET`: says what it leaves, has the name confirmed, offers a backup, and follows the removal. */
+export async function remove(environment: Environment, target: string, options: RemoveOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const { client, json } = context;
+  const deleteState = options.deleteState ?? false;
+  const operationId = options.operationId ?? environment.freshId('op');
+  const request = { kind: 'remove', operationId, target, deleteState } as const;
+  const before = await client.removal(target, { deleteState });
+  if (!before.ok) {
+    // Nothing may be left to preview when a removal is followed again.
+    const mayRepeat = before.refusal.code === 'target-unknown' && options.operationId !== undefined;
+    return mayRepeat ? run(context, request, options) : refuse(environment, json, withSuggestion(before.refusal));
+  }
+  const question = { name: target, command: `idunn remove ${target}`, warning: renderRemoval(before.value) };
+  const unconfirmed = await confirmName(context, question, options.confirm);
+  if (unconfirmed !== null) return unconfirmed;
+  const backup = await wantsBackup(context, before.value, options);
+  if (backup === null) return undecided(context, target);
+  if (backup && options.ifState !== undefined) return inTwoSteps(context, target);
+  const backedUp = backup ? await backUpLast(context, before.value, options) : EXIT.done;
+  if (backedUp !== EXIT.done) return backedUp;
+  const removal = backup ? await client.removal(target, { deleteState }) : before;
+  if (!removal.ok) return refuse(environment, json, removal.refusal);
+  if (json) printJson(environment, removal.value);
+  const code = await run(context, request, options);
+  const head = code === EXIT.done ? 'Left on this machine:' : 'The removal will leave:';
+  const isTaken = code === EXIT.done || code === EXIT.going;
+  if (!json && isTaken) printLines(environment.out, renderLeftovers(head, removal.value.leaves));
+  return code;
+}
+
+/** `null`: the state is to be deleted, and nobody said whether to back it up. */
+async function wantsBackup(
+  { environment }: Context,
+  { stores, deleteState }: Removal,
+  { backup, backupTo, confirm }: RemoveOptions,
+): Promise<boolean | null> {
+  if (stores.length === 0) return false;
+  if (backupTo !== undefined || backup !== undefined) return backup ?? true;
+  if (confirm !== undefined && !deleteState) return false;
+  const answer = await environment.ask(`Back up its state first? ${deleteState ? '[Y/n]' : '[y/N]'} `);
+  if (answer === null) return null;
+  return deleteState ? !/^no?$/i.test(answer.trim()) : /^y/i.test(answer.trim());
+}
+
+function undecided({ environment, json }: Context, target: string): number {
+  refuse(environment, json, {
+    code: 'words-invalid',
+    reason: `nobody said whether to back up the state of ${target}; nothing changed`,
+    remedy: 'Add --backup or --no-backup.',
+  });
+  return EXIT.usage;
+}
+
+/** The `down` before the backup would itself spoil the preconditions of the removal. */
+function inTwoSteps({ environment, json }: Context, target: string): number {
+  refuse(environment, json, {
+    code: 'words-invalid',
+    reason: 'a removal with a backup is two commands, and preconditions hold for one; nothing changed',
+    remedy: `Run idunn down ${target} and idunn backup ${target} first, then remove it with --no-backup.`,
+  });
+  return EXIT.usage;
+}
+
+/** The target goes down first, so that the backup holds its last write. */
+async function backUpLast(context: Context, removal: Removal, options: RemoveOptions): Promise<number> {
+  const { target } = removal;
+  const { environment } = context;
+  const { backupTo, reason } = options;
+  // What would refuse the backup is found before the target is touched.
+  const listed = backupTo === undefined ? await context.client.backups(target) : null;
+  if (listed?.ok === false) return refuse(environment, context.json, listed.refusal);
+  const why = backupTo === undefined ? null : await whyNoPlace(environment.directory, backupTo, removal);
+  if (why !== null) {
+    const remedy = 'Give --backup-to a writable directory outside the state root, or a new file in one.';
+    const unwritable = refusal('backup-unwritable', `${backupTo} cannot be written: ${why}. Nothing changed.`, {
+      remedy,
+    });
+    return refuse(environment, context.json, unwritable);
+  }
+  const request = { kind: 'down', operationId: environment.freshId('op'), target } as const;
+  const down = await run(context, request, { ...options, detach: false });
+  if (down !== EXIT.done) return down;
+  const place = backupTo === undefined ? {} : { to: backupTo };
+  if ((await takeBackup(context, target, { ...place, ...(reason === undefined ? {} : { reason }) })) === EXIT.done) {
+    return EXIT.done;
+  }
+  environment.err.write(`${target} is down and was not removed; idunn up ${target} starts it again.\n`);
+  return EXIT.failed;
+}

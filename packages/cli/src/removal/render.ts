@@ -1,0 +1,38 @@
+import type { Removal } from '@idunn/client';
+import { printable } from '../render/print.ts';
+import { table } from '../render/table.ts';
+
+/** Something that stays on the machine after a target or a fleet is removed. */
+export interface Leftover {
+  readonly what: Removal['leaves'][number]['what'] | 'fleet-files' | 'other';
+  readonly path: string;
+}
+
+const WORDS: Readonly<Record<Leftover['what'], string>> = {
+  state: 'the state',
+  'state-root': 'the state root, without its stores',
+  backups: 'backups',
+  binding: 'the binding; idunn up deploys it anew',
+  'steward-freeze': 'the steward’s freeze record',
+  history: 'its entries in the history, the receipts of its commands, and the states of its builds',
+  'fleet-logs': 'lines about it in the logs of the daemon and its helpers',
+  'fleet-files': 'fleet.toml and the bindings',
+  other: 'not made by this fleet, or not deletable',
+};
+
+export const renderLeftovers = (head: string, leaves: readonly Leftover[]): string[] => [
+  head,
+  ...table(leaves.map(({ what, path }) => [`  ${printable(path)}`, WORDS[what]])),
+];
+
+/** What a person confirms. */
+export function renderRemoval({ target, deleteState, stores, leaves }: Removal): string[] {
+  const state = deleteState && stores.length > 0 ? ['It also DELETES its state:', ...stores.map(indented)] : [];
+  return [
+    `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
+    ...state,
+    ...renderLeftovers('It leaves:', leaves),
+  ];
+}
+
+const indented = (path: string): string => `  ${printable(path)}`;

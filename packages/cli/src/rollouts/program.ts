@@ -1,0 +1,52 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { targetName, wholeNumber } from '../program/arguments.ts';
+import {
+  allowBreakingOption,
+  type Finish,
+  operation,
+  reason,
+  withCommandOptions,
+  withTransactionOptions,
+} from '../program/options.ts';
+import { withPreconditions } from '../program/preconditions.ts';
+
+const VERBS = [
+  ['pause', 'keep the share, and move no further; a broken rule still aborts'],
+  ['resume', 'go on after a pause, with a new window'],
+  ['advance', 'move to the next stage without evidence; the history names you'],
+  ['abort', 'send all traffic back to the incumbent, and end the candidate'],
+] as const;
+
+export function rolloutCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const rollout = idunn
+    .command('rollout')
+    .description('see and steer the stages of a deployment; idunn up begins them');
+  const add = (name: string, what: string): Command =>
+    rollout.command(name).description(what).argument('<target>', 'a target', targetName);
+  add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision').action(
+    async (target: string, _options, command: Command) => {
+      const { rolloutStatus } = await import('./rollout.ts');
+      finish(await rolloutStatus(environment, target, command.optsWithGlobals()));
+    },
+  );
+  for (const [verb, what] of VERBS) {
+    const one = add(verb, what);
+    if (verb === 'advance') one.option('--all', 'skip every stage that is left, and hand over');
+    if (verb === 'abort') withTransactionOptions(one);
+    else one.addOption(reason).addOption(operation);
+    withPreconditions(one)
+      .option('--if-revision <n>', 'do nothing unless the rollout still has this revision', wholeNumber)
+      .action(async (target: string, _options, command: Command) => {
+        const { steer } = await import('./rollout.ts');
+        finish(await steer(environment, verb, target, command.optsWithGlobals()));
+      });
+  }
+  const back = add('rollback', 'after a promotion, go back to the previous release, without stages');
+  withCommandOptions(back.addOption(allowBreakingOption())).action(
+    async (target: string, _options, command: Command) => {
+      const { rollback } = await import('../deploy/rollback.ts');
+      finish(await rollback(environment, target, command.optsWithGlobals()));
+    },
+  );
+}

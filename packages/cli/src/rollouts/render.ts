@@ -1,0 +1,106 @@
+import type { PlannedPolicy, StagedStatus, WaitNoteAnswer } from '@idunn/client';
+import { isInStages, passRules, percent, span, stageText, unitOf } from '@idunn/client/words';
+import { printable } from '../render/print.ts';
+import { renderRefusal } from '../render/refusal.ts';
+import type { Style } from '../render/style.ts';
+import { table } from '../render/table.ts';
+import { duration, short, timeOf } from '../render/words.ts';
+
+type Rules = StagedStatus['rules'];
+type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
+
+/** The engine's note of an ordinary window says less than `stageText` and `stageLines`. */
+export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
+  wait?.what.startsWith('the window of stage') === true;
+
+function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides): string[] {
+  return table(
+    (['candidate', 'incumbent'] as const).map((side) => {
+      const { requests, success, clientErrors, failed, open, p95Ms } = sides[side];
+      const name = `${side} ${short((side === 'candidate' ? candidate : base).build)}`;
+      if (shareOf === 'connections')
+        return [name, `${requests.toLocaleString('en-US')} connections`, `${failed} failed`];
+      return [
+        name,
+        `${requests.toLocaleString('en-US')} requests`,
+        success === null ? '-' : `${percent(success)} good`,
+        `${clientErrors} 4xx`,
+        `${open} open`,
+        p95Ms === null ? '' : `p95 ${duration(p95Ms)}`,
+      ];
+    }),
+  ).map((line) => line.trimEnd());
+}
+
+function nextText({ target, state, stage, rules, shareOf }: StagedStatus): string {
+  const share = shareOf === 'none' ? undefined : rules.stages[stage]?.share;
+  const next = `next: ${share === undefined ? 'the handover' : `${share} %`}`;
+  const verbs = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
+  if (state === 'paused') return `${next}, after the pause. ${verbs}`;
+  const isJudged = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
+  return `${next} ${isJudged ? 'when this window is full and drained' : 'when an operator advances'}. ${verbs}`;
+}
+
+/** What stands below `stageText`: the counts of both sides, why the last window decided nothing, and what is next. */
+export function stageLines(rollout: StagedStatus): string[] {
+  if (!isInStages(rollout)) return [];
+  const { window, decisions, stage } = rollout;
+  const last = decisions.at(-1);
+  const isUndecided = last?.stage === stage && (last.verdict === 'too-few' || last.verdict === 'void');
+  return [
+    ...(window === null ? [] : sideLines(rollout, window)),
+    ...(isUndecided ? [`the last window decided nothing: ${printable(last.because)}`] : []),
+    nextText(rollout),
+  ];
+}
+
+function ruleRows(rules: Rules, shareOf: StagedStatus['shareOf']): [string, string][] {
+  const { stages } = rules;
+  const by = shareOf === 'connections' && rules.by.startsWith('cookie:') ? 'client' : rules.by;
+  if (shareOf === 'none') {
+    return [['stages', 'no share, because its route or state differs from what serves; it waits for an operator']];
+  }
+  const shares = stages.map(({ share, windowMs }) => `${share} % for ${span(windowMs)}`).join(', ');
+  return [
+    ['stages', `${shares}; of ${unitOf(shareOf, rules)}, by ${by}`],
+    ['to pass', passRules(rules, shareOf)],
+  ];
+}
+
+/** The rows of `idunn plan`. */
+export function policyRows(policy: PlannedPolicy | undefined): [string, string][] {
+  if (policy === undefined) return [];
+  const { name, digest, trust, rollout } = policy;
+  const head: [string, string] = ['policy', `${name} ${short(digest)}${trust ? ', with [trust]' : ''}`];
+  if (rollout === null) return [head];
+  if (rollout.shareOf !== null) return [head, ...ruleRows(rollout, rollout.shareOf)];
+  return [head, ['stages', `${rollout.stages.length}, skipped this time: nothing serves that could be compared with`]];
+}
+
+/** `idunn rollout status`. */
+export function renderRollout(rollout: StagedStatus, style: Style): string[] {
+  const { target, transaction, revision, policy, rules, shareOf, base, candidate, waitingOn, refusal } = rollout;
+  const rows: [string, string][] = [
+    [
+      'builds',
+      `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`,
+    ],
+    ['policy', `${policy.name} ${short(policy.digest)}`],
+    ...ruleRows(rules, shareOf),
+    ...(waitingOn === null || isWindowWait(waitingOn)
+      ? []
+      : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
+  ];
+  const decisions = rollout.decisions.flatMap(({ at, stage, verdict, because, counts }) => [
+    `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}: ${printable(because)}`,
+    ...(counts === undefined ? [] : sideLines(rollout, counts).map((line) => `      ${style.dim(line)}`)),
+  ]);
+  return [
+    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(`${transaction}, revision ${revision}`)}`,
+    ...stageLines(rollout).map((line) => `  ${line}`),
+    '',
+    ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+    ...(decisions.length === 0 ? [] : ['', ...decisions]),
+    ...(refusal === null ? [] : ['', ...renderRefusal(refusal, style)]),
+  ];
+}

@@ -1,0 +1,51 @@
+import type { SteerVerb } from '@idunn/client';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { OperationOptions } from '../deploy/restart.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT, exitOfOutcome } from '../exit.ts';
+import { followTransaction } from '../follow/follow.ts';
+import { askUntilAnswered, reject } from '../follow/submit.ts';
+import { expectOf } from '../program/preconditions.ts';
+import { renderRollout } from './render.ts';
+
+/** `idunn rollout status TARGET`. */
+export async function rolloutStatus(environment: Environment, target: string, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style } = opened.value;
+  return show(opened.value, client.rollout(target), (value) => renderRollout(value, style));
+}
+
+const DONE = {
+  pause: 'is paused, and keeps its share',
+  resume: 'goes on with a new window',
+  advance: 'advances as soon as its checks pass',
+} as const;
+
+/** `idunn rollout pause|resume|advance|abort TARGET`. */
+export async function steer(
+  environment: Environment,
+  verb: SteerVerb,
+  target: string,
+  options: OperationOptions & { readonly all?: boolean; readonly ifRevision?: number },
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const { all, reason, ifRevision: revision, operationId = environment.freshId('op') } = options;
+  const guards = { ...expectOf(options), ...(revision !== undefined && { revision }) };
+  const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...guards };
+  const asked = askUntilAnswered(context, operationId, () => context.client.steerRollout(target, verb, request));
+  if (verb !== 'abort') {
+    return show(context, asked, ({ repeated }) => [
+      `${repeated ? 'This operation was taken before' : `The rollout of ${target} ${DONE[verb]}`}; ` +
+        `idunn rollout status ${target} shows it.`,
+    ]);
+  }
+  const receipt = await asked;
+  if (!receipt.ok) return reject(context, target, receipt.refusal);
+  const { transaction } = receipt.value;
+  const taken = { request: { kind: 'cancel', operationId, transaction }, target, transaction } as const;
+  const outcome = await followTransaction(context, taken, options);
+  return outcome === 'cancelled' ? EXIT.done : exitOfOutcome(outcome);
+}

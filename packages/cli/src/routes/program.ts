@@ -1,0 +1,26 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { targetName } from '../program/arguments.ts';
+import { OR_HERE, targetHere } from '../program/here.ts';
+import { type Finish, reason } from '../program/options.ts';
+
+export function maintenanceCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const maintenance = idunn
+    .command('maintenance')
+    .description('show visitors a maintenance page, or the service again');
+  for (const [verb, what] of [
+    ['on', 'answer every request with 503 and a page; the service runs on, and can be deployed'],
+    ['off', 'pass requests to the service again'],
+  ] as const) {
+    maintenance
+      .command(verb)
+      .description(what)
+      .argument('[target]', `a target ${OR_HERE}`, targetName)
+      .addOption(reason)
+      .action(async (named: string | undefined, _options, command: Command) => {
+        const target = named ?? (await targetHere(environment, command));
+        const { setMaintenance } = await import('./maintenance.ts');
+        finish(await setMaintenance(environment, target, verb === 'on', command.optsWithGlobals()));
+      });
+  }
+}

@@ -1,0 +1,22 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { portNumber } from '../program/arguments.ts';
+import type { Finish } from '../program/options.ts';
+
+export function setupCommand(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('setup')
+    .description('have systemd run the daemon, also after a reboot; creates the fleet and its users if needed')
+    .option('--yes', 'do not ask before making the changes')
+    .addOption(new Option('--print', 'print the plan with the text of each file; change nothing').conflicts('yes'))
+    .option('--remove', 'undo what setup made; state and records stay')
+    .addOption(
+      new Option('--allow-port <port>', 'without root: allow this port below 1024 before a binding names it')
+        .argParser(portNumber)
+        .conflicts('remove'),
+    )
+    .action(async (_options, command: Command) => {
+      const { setup } = await import('./setup.ts');
+      finish(await setup(environment, command.optsWithGlobals()));
+    });
+}

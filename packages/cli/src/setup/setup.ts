@@ -1,0 +1,118 @@
+import { type Answer, answered, type Client, createClient, declined, OBSERVER, operatorSocket } from '@idunn/client';
+import type { SetupFacts, SetupPlan } from '@idunn/install/setup';
+import {
+  applyChanges,
+  driverOffers,
+  lookAtSetup,
+  placeSetup,
+  planRemoval,
+  planSetup,
+  type SetupPlace,
+} from '@idunn/install/setup';
+import { shellLine } from '@idunn/install/shell';
+import { sudoCaller, systemdRuns } from '@idunn/install/system';
+import { catalogue } from '@idunn/kernel';
+import { type CommonOptions, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { signsOf, styleOf } from '../render/style.ts';
+import { renderChanges, renderKept, renderOffers, withoutPasswords } from './render.ts';
+
+export interface SetupOptions extends CommonOptions {
+  readonly yes?: boolean;
+  readonly print?: boolean;
+  readonly remove?: boolean;
+  readonly allowPort?: number;
+}
+
+interface Prepared extends SetupPlace {
+  readonly facts: SetupFacts;
+  readonly plan: SetupPlan;
+}
+
+/** `idunn setup` and `idunn setup --remove`. Both can be repeated after an interruption. */
+export async function setup(environment: Environment, options: SetupOptions): Promise<number> {
+  const { json = false, print = false, remove = false } = options;
+  const prepared = await prepare(environment, options);
+  if (!prepared.ok) return refuse(environment, json, prepared.refusal);
+  const { fleet, directories, facts, plan } = prepared.value;
+  const { unit } = facts;
+  const shown = withoutPasswords(plan);
+  const offers = remove ? [] : await driverOffers(environment.root);
+  const style = styleOf(environment, environment.out);
+  const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
+  const finish = (applied: boolean): number => {
+    const answer = { schema: 'idunn.setup/v1', fleet: fleet.id, directory: fleet.directory, unit, applied, ...shown };
+    if (json) printJson(environment, { ...answer, offers });
+    return EXIT.done;
+  };
+  const subject = `the fleet ${fleet.id} in ${fleet.directory}`;
+  if (plan.changes.length === 0) {
+    say(remove ? 'Nothing to undo.' : `Nothing to do: ${unit.name} runs ${subject}.`, ...renderKept(plan));
+    say(...renderOffers(offers));
+    return finish(false);
+  }
+  const head = remove ? `To undo the setup of ${subject}:` : `To set up ${subject}, run by ${facts.user.name}:`;
+  say(style.bold(head), ...renderChanges(shown, unit, print, style), ...renderKept(plan), '');
+  if (offers.length > 0) say(...renderOffers(offers), '');
+  if (print) return finish(false);
+  if (options.yes !== true) {
+    const said = json ? null : await environment.ask('Go on? [y/N] ');
+    if (!/^y(?:es)?$/i.test(said?.trim() ?? '')) return unconfirmed(environment, json);
+  }
+  const done = await applyChanges({ environment, located: fleet, directories, unit }, plan.changes, ({ what }) =>
+    say(`${style.good(signsOf(style).yes)} ${what}`),
+  );
+  if (!done.ok) return refuse(environment, json, done.refusal);
+  if (remove) return finish(true);
+  const client = createClient(operatorSocket(directories));
+  await observerLinked(environment, client);
+  const running = await client.version();
+  if (!running.ok) return refuse(environment, json, running.refusal);
+  const flag = options.fleet === undefined ? '' : ` --fleet ${shellLine([fleet.directory])}`;
+  const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
+  say(
+    '',
+    `The daemon answers, pid ${running.value.pid}, and starts at boot as ${unit.name}.`,
+    `Next: ${idunn} ${facts.bindings.length === 0 ? 'init, in the repository of a service' : 'doctor'}`,
+  );
+  return finish(true);
+}
+
+const OBSERVER_WAIT = { everyMs: 100, times: 100 };
+
+/** So that an `idunn doctor` right afterwards finds nothing half started. What stays wrong is for it to say. */
+async function observerLinked(environment: Environment, client: Client): Promise<void> {
+  for (let look = 0; look < OBSERVER_WAIT.times; look++) {
+    const status = await client.status();
+    if (!status.ok || status.value.targets.some((one) => one.target === OBSERVER && one.health === 'healthy')) return;
+    await new Promise<void>((resolve) => void environment.after(OBSERVER_WAIT.everyMs, resolve));
+  }
+}
+
+async function prepare(environment: Environment, options: SetupOptions): Promise<Answer<Prepared>> {
+  if (!(await systemdRuns())) {
+    return declined('systemd-missing', 'systemd does not run on this machine', catalogue['systemd-missing'].remedy);
+  }
+  const place = await placeSetup(environment, options.fleet);
+  if (!place.ok) return place;
+  const looked = await lookAtSetup(environment, place.value);
+  if (!looked.ok) return looked;
+  const facts = looked.value;
+  if (options.remove === true) return answered({ ...place.value, facts, plan: planRemoval(facts) });
+  const plan = planSetup(facts, options.allowPort ?? null);
+  if (!plan.ok) return plan;
+  // A daemon that runs is not ended for one that would refuse the fleet's file.
+  const usable = facts.daemon === null ? null : await createClient(operatorSocket(place.value.directories)).fleet();
+  return usable === null || usable.ok ? answered({ ...place.value, facts, plan: plan.value }) : usable;
+}
+
+function unconfirmed(environment: Environment, json: boolean): number {
+  refuse(environment, json, {
+    code: 'words-invalid',
+    reason: 'the plan was not confirmed, so nothing changed',
+    remedy: 'Answer y on a terminal, or add --yes. --print shows the plan with the text of each file.',
+  });
+  return EXIT.usage;
+}

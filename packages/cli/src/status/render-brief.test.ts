@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { TargetStatus } from '@idunn/client';
+import { widthOf } from '../render/table.ts';
+import { run } from '../run.ts';
+import { stage } from '../testing/stage.ts';
+
+const AT = '2026-11-30T00:00:00.000Z';
+const admitted = { incarnation: 'i', release: 'r', build: 'b', activation: 'a', processes: [], admittedAt: AT };
+const service = (target: string, more: Partial<TargetStatus> = {}): TargetStatus => ({
+  target,
+  health: 'healthy',
+  desired: 'up',
+  admitted: { ...admitted, revision: 'd'.repeat(40) },
+  incarnations: [],
+  lease: { epoch: 3, activation: 'a', state: 'held' },
+  route: null,
+  attended: [],
+  static: null,
+  rollout: null,
+  transaction: null,
+  queued: [],
+  continuity: { streak: 0, nextAttemptAt: null },
+  freezes: [],
+  hold: null,
+  incidents: [],
+  ...more,
+});
+const shop = service('shop', { url: 'http://0.0.0.0:8100', commitSubject: 'Show the basket on \u001b[2Jevery page' });
+
+async function shown(t: TestContext, targets: TargetStatus[], how: { columns?: number; words?: string[] } = {}) {
+  const daemon = { version: '0.1.0', pid: 7, startedAt: AT };
+  const fleet = { fleet: 'main', machine: 'web1', directory: '/f', separation: 'same-user', faults: [], incidents: [] };
+  const { environment, out } = await stage(t, { 'GET /v1/status': { ...fleet, daemon, targets } });
+  const { columns = 120, words = [] } = how;
+  const base = environment(['status', ...words], { variable: (name) => ({ LANG: 'C.UTF-8', NO_COLOR: '1' })[name] });
+  await run({ ...base, out: { ...base.out, terminal: columns > 0, columns } });
+  return out.join('').split('\nnote the daemon is')[0] ?? '';
+}
+
+test('at a terminal a healthy fleet is one line for each service', async (t) => {
+  assert.deepEqual((await shown(t, [service('observer'), shop, service('worker')])).split('\n'), [
+    'shop    ✔ healthy  ddddddd Show the basket on ·[2Jevery page  http://localhost:8100  60 s ago',
+    'worker  ✔ healthy  ddddddd                                                           60 s ago',
+    '',
+    'fleet main on web1; --verbose shows more',
+    '',
+  ]);
+});
+
+test('--verbose and a pipe have the detail, the observer and the standing warning', async (t) => {
+  const targets = [service('observer'), shop];
+  const piped = await shown(t, targets, { columns: 0 });
+  assert.match(piped, /^main on web1 .*\n.*leases and seals[^]*^observer [^]*lease {3}epoch 3/m);
+  assert.equal(await shown(t, targets, { words: ['--verbose'] }), piped);
+});
+
+test('a narrow terminal cuts the subject, and never the URL', async (t) => {
+  for (const columns of [80, 60, 40]) {
+    const lines = (await shown(t, [shop], { columns })).split('\n');
+    assert.ok(lines.every((line) => widthOf(line) <= columns));
+    assert.match(lines.join('\n'), /http:\/\/localhost:8100/);
+  }
+});
+
+test('trouble follows the list with its remedy, and an observer in trouble is shown', async (t) => {
+  const incidents = [{ code: 'crash-loop', subject: '', since: AT, detail: 'it ended 5 times', remedy: 'Mend it.' }];
+  const ill = { health: 'unhealthy', incidents } as const satisfies Partial<TargetStatus>;
+  const text = await shown(t, [service('observer', ill), { ...shop, ...ill }, service('web', { health: 'unknown' })]);
+  assert.match(text, /^observer +✖ unhealthy[^]*^shop\n.*crash-loop .*what to do: Mend it\.\n.*idunn logs shop/m);
+  assert.match(text, /^web\n.*no fresh proof of its health/m);
+  assert.doesNotMatch(text, /lease/);
+});
+
+test('a service that builds is deploying; one that a freeze holds is waiting', async (t) => {
+  const waiting = (what: string, remedy: string): Promise<string> => {
+    const transaction = { id: 'tx-1', kind: 'deploy', actor: 'ada', phase: 'sealed', since: AT };
+    const waitingOn = { what, remedy, since: AT, until: null };
+    return shown(t, [{ ...shop, health: 'waiting', transaction: { ...transaction, waitingOn } }]);
+  };
+  assert.match(await waiting('the recipe’s steps and the seal', 'it ends by itself'), /→ deploying[^]*ada: build/);
+  assert.match(await waiting('a freeze', 'idunn freeze clear shop'), /◔ waiting[^]*what to do: idunn freeze clear/);
+});
+
+test('a service in maintenance has no tick', async (t) => {
+  const text = await shown(t, [{ ...shop, maintenance: { actor: 'ada', since: AT } }]);
+  assert.match(text, /^shop {2}! maintenance [^]*idunn maintenance off shop/);
+});

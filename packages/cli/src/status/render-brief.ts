@@ -1,0 +1,119 @@
+import type { Status, TargetStatus } from '@idunn/client';
+import { OBSERVER } from '@idunn/client';
+import { shortCommit } from '../follow/stage-outcome.ts';
+import { stageAt } from '../follow/stages.ts';
+import { ordinaryText, waitLines } from '../follow/waits.ts';
+import { printable } from '../render/print.ts';
+import { healthMark, type Style, signsOf } from '../render/style.ts';
+import { fit, table, widthOf } from '../render/table.ts';
+import { ago } from '../render/words.ts';
+import { isWindowWait } from '../rollouts/render.ts';
+import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
+
+export interface BriefOptions {
+  /** The target that was asked for by name. */
+  readonly named: string | undefined;
+  readonly nowMs: number;
+  readonly style: Style;
+  readonly reachable: (url: string) => string;
+}
+
+/** The status at a terminal: a line for each service, then what is amiss or under way, with its remedy. */
+export function renderBriefStatus(status: Status, options: BriefOptions): string[] {
+  const { named, nowMs, style } = options;
+  const isShown = (one: TargetStatus): boolean =>
+    one.target !== OBSERVER || named === OBSERVER || isObserverInTrouble(one, status, nowMs);
+  const targets = targetsHere(status).filter(isShown);
+  const isEmpty = status.region === undefined && status.targets.every(({ target }) => target === OBSERVER);
+  const { machines = [], ...rest } = status;
+  const hasMachineAway = machines.some(({ state }) => state !== 'attached');
+  return [
+    ...serviceLines(targets, options),
+    ...(isEmpty && named === undefined ? ['No service yet. Run idunn init in its repository, and then idunn up.'] : []),
+    ...targets.flatMap((one) => troubleLines(one, nowMs, style)),
+    ...fleetLines(hasMachineAway ? status : rest, nowMs, style),
+    '',
+    style.dim(`fleet ${status.fleet} on ${status.machine}; --verbose shows more`),
+  ];
+}
+
+/** The daemon deploys its observer at every start. */
+const OBSERVER_START_MS = 30_000;
+
+function isObserverInTrouble({ health, incidents, continuity }: TargetStatus, { daemon }: Status, nowMs: number) {
+  if (health === 'healthy') return false;
+  const isStarting = nowMs - Date.parse(daemon.startedAt) < OBSERVER_START_MS;
+  return !isStarting || incidents.length > 0 || continuity.streak > 0 || health === 'unhealthy';
+}
+
+const SUBJECT_WIDTH = { least: 12, most: 50 };
+
+/** A narrow terminal cuts the subject first, and then gives the URL a line of its own. It never cuts a URL. */
+function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachable }: BriefOptions): string[] {
+  const urlOf = ({ url }: TargetStatus): string => (url === undefined ? '' : reachable(url));
+  const rows = (subjectWidth: number, hasUrl: boolean): string[] => {
+    const cells = targets.map((one) => {
+      const revision = one.admitted?.revision ?? one.static?.revision ?? one.down?.revision ?? '';
+      const subject = subjectWidth < SUBJECT_WIDTH.least ? '' : fit(printable(one.commitSubject ?? ''), subjectWidth);
+      const since = one.admitted?.admittedAt ?? one.static?.flippedAt ?? one.down?.since;
+      const where = one.machine === undefined ? [] : [`on ${one.machine.name}`];
+      const age = style.dim([...(since === undefined ? [] : [ago(since, nowMs)]), ...where].join('  '));
+      const commit = `${shortCommit(revision)} ${subject}`.trimEnd();
+      return [style.bold(one.target), markOf(one, style), commit, ...(hasUrl ? [urlOf(one)] : []), age];
+    });
+    return table(cells).map((row) => row.trimEnd());
+  };
+  const roomBeside = (hasUrl: boolean): number =>
+    Math.min(SUBJECT_WIDTH.most, style.columns - 2 - Math.max(0, ...rows(0, hasUrl).map(widthOf)));
+  const room = roomBeside(true);
+  if (room >= SUBJECT_WIDTH.least) return rows(room, true);
+  const lines = rows(roomBeside(false), false);
+  return targets.flatMap((one, index) => [lines[index] ?? '', ...(one.url === undefined ? [] : [`  ${urlOf(one)}`])]);
+}
+
+/** The released `health` calls every wait `waiting`, also that for a build. */
+function markOf(target: TargetStatus, style: Style): string {
+  // Its clients get 503, however well it is.
+  if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
+  const wait = target.transaction?.waitingOn ?? null;
+  const isAtWork = target.health === 'waiting' && target.staged === undefined && wait && ordinaryText(wait) !== null;
+  const health = isAtWork ? 'deploying' : target.health;
+  return isStopping({ ...target, health }) ? style.bold('stopping') : healthMark(health, style);
+}
+
+function troubleLines(target: TargetStatus, nowMs: number, style: Style): string[] {
+  const { target: name, health, incarnations } = target;
+  const isIll = health === 'degraded' || health === 'unhealthy' || health === 'unknown';
+  const disagreements = incarnations.flatMap((one) => one.disagreements);
+  const found = [
+    ...(hasNeverServed(target) ? [`no deployment has succeeded; idunn history ${name} shows why`] : []),
+    ...workLines(target, nowMs, style),
+    ...branchLines(target, nowMs, style, 'trouble'),
+    ...disagreements.map(({ code, detail }) => `${style.bad(code)}  ${printable(detail)}`),
+  ];
+  const lines = [
+    ...(isIll && found.length === 0 ? [ownWord(target)] : found),
+    ...(isIll ? [`${style.bold('look further:')} idunn logs ${name}, idunn status ${name} --verbose`] : []),
+  ];
+  const signs = signsOf(style);
+  const tree = lines.map((line, index) => `  ${index === lines.length - 1 ? signs.last : signs.branch} ${line}`);
+  return lines.length === 0 ? [] : ['', style.bold(name), ...tree];
+}
+
+const hasNeverServed = ({ health, desired, down, away }: TargetStatus): boolean =>
+  health === 'down' && desired === 'up' && down === undefined && away === undefined;
+
+function ownWord({ incarnations }: TargetStatus): string {
+  const present = incarnations.find(({ role }) => role === 'admitted')?.present;
+  const isIll = present?.fresh === true && present.state !== 'active';
+  return isIll ? `it reports that it is ${present.state}` : 'Idunn has no fresh proof of its health';
+}
+
+function workLines({ transaction, staged }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (transaction === null) return [];
+  const { id, kind, actor, phase, waitingOn, migration } = transaction;
+  const stage = staged === undefined ? (stageAt(phase, waitingOn, migration !== undefined) ?? phase) : 'roll out';
+  const what = kind === 'continuity' ? 'automatic restart' : `${kind}${actor === undefined ? '' : ` by ${actor}`}`;
+  const waiting = isWindowWait(waitingOn) ? [] : waitLines(waitingOn, nowMs, style);
+  return [`${what}: ${style.bold(stage)}  ${style.dim(id)}`, ...waiting];
+}

@@ -1,0 +1,351 @@
+import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
+import { OBSERVER } from '@idunn/client';
+import { isReasonToLeave } from '@idunn/install/adopt';
+import { renderBatch } from '../batches/render.ts';
+import { replicaLines } from '../down/render-replicas.ts';
+import { migrationText } from '../follow/migration.ts';
+import { waitText } from '../follow/phases.ts';
+import { dependencyLine } from '../graph/render.ts';
+import { hasFailed, jobLine } from '../jobs/render.ts';
+import { machineTable, silenceLines } from '../machines/render.ts';
+import { renderRegion } from '../region/render.ts';
+import { printable } from '../render/print.ts';
+import { healthMark, type Signs, type Style, signsOf } from '../render/style.ts';
+import { table, widthOf } from '../render/table.ts';
+import { ago, besideSilence, plural, short, stageText, timeOf } from '../render/words.ts';
+import { isWindowWait, stageLines } from '../rollouts/render.ts';
+import { siteHead, siteLines } from './render-site.ts';
+import { isPollAmiss, maintenanceLines, pollLines } from './target-notes.ts';
+
+/**
+ * The fleet for a person: a head line, then each target with the three truths of each incarnation side by side (I4).
+ */
+export function renderStatus(status: Status, foundBy: string, nowMs: number, style: Style): string[] {
+  const { fleet, machine, directory, daemon, region } = status;
+  return [
+    `${style.bold(fleet)} on ${machine}  ${style.dim(`${directory} (${foundBy})`)}`,
+    style.dim(
+      `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}${separationOf(status)}`,
+    ),
+    ...fleetLines(status, nowMs, style),
+    ...targetsHere(status).flatMap((target) => ['', ...renderTarget(target, nowMs, style)]),
+    ...(status.targets.length === 0 && region === undefined
+      ? ['', 'No target yet: add a file under bindings in the fleet’s directory.']
+      : []),
+  ];
+}
+
+/** What has left this machine is not down: the region's lines say where it is. */
+const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Status): boolean =>
+  (admitted ?? transaction) === null &&
+  region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
+
+export const targetsHere = (status: Status): TargetStatus[] => status.targets.filter((one) => !isAway(one, status));
+
+/** All that is not about one target of this machine. */
+export function fleetLines(status: Status, nowMs: number, style: Style): string[] {
+  const { region, machines } = status;
+  const told = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
+  const ofAway = status.targets.filter((one) => isAway(one, status)).flatMap(({ incidents }) => incidents);
+  return [
+    ...faultLines(status, style),
+    ...fleetIncidentLines(status, nowMs, style),
+    ...(region === undefined ? [] : ['', ...renderRegion(region, told, nowMs, style)]),
+    ...(machines === undefined ? [] : ['', ...machineTable(machines, nowMs, style)]),
+    ...ofAway.map((one) => `${style.bad(signsOf(style).no)} ${one.subject}  ${incidentText(one, nowMs, style)}`),
+    ...(status.batches ?? []).flatMap((batch) => ['', ...renderBatch(batch, nowMs, style)]),
+  ];
+}
+
+/** What runs goes on by the plans that were made; the next command is what needs the files. */
+function faultLines({ faults }: Status, style: Style): string[] {
+  if (faults.length === 0) return [];
+  const sign = style.bad(signsOf(style).no);
+  return [
+    '',
+    `${sign} ${plural(faults.length, 'fault')} in the fleet’s files; idunn plan TARGET shows each with its line`,
+    ...faults.map(({ file, line, column, message }) => `  ${file}:${line}:${column}: ${message}`),
+  ];
+}
+
+/** What is amiss with all targets at once, or with what they lean on. */
+function fleetIncidentLines({ incidents }: Status, nowMs: number, style: Style): string[] {
+  if (incidents.length === 0) return [];
+  return ['', ...incidents.map((one) => `${style.bad(signsOf(style).no)} ${incidentText(one, nowMs, style)}`)];
+}
+
+const incidentText = (
+  { code, detail, since, remedy }: Status['incidents'][number],
+  nowMs: number,
+  style: Style,
+): string => {
+  const what = `${printable(detail)} (${ago(since, nowMs)})`;
+  // Its detail begins with a code of its own, and ends with the remedy.
+  return code === 'region-trouble' ? what : `${style.bad(code)}  ${what}; what to do: ${remedy}`;
+};
+
+const SEPARATIONS = {
+  'same-user': 'leases and seals protect against crashes and bugs only: some programs share a user',
+  'user-per-target': 'each target runs as its own user; a candidate may have its incumbent’s',
+  'user-per-workload': 'each workload runs as its own user',
+} as const satisfies Record<Status['separation'], string>;
+
+/** While no service is admitted, the daemon reports the weakest separation, which describes no program. */
+const separationOf = ({ separation, targets }: Status): string =>
+  targets.some(({ target, admitted }) => target !== OBSERVER && admitted !== null)
+    ? `; ${SEPARATIONS[separation]}`
+    : '';
+
+export function renderTarget(target: TargetStatus, nowMs: number, style: Style): string[] {
+  const signs = signsOf(style);
+  const { admitted } = target;
+  const head = [
+    style.bold(target.target),
+    isStopping(target) ? style.bold('stopping') : healthMark(target.health, style),
+    ...(admitted === null
+      ? siteHead(target.static, nowMs)
+      : [
+          `revision ${short(admitted.revision)}`,
+          `admitted ${ago(admitted.admittedAt, nowMs)}`,
+          ...admitted.processes.map(({ pid }) => `pid ${pid}`),
+          ...(target.runsAs === undefined ? [] : [`user ${target.runsAs.uid}`]),
+        ]),
+    ...(target.machine === undefined ? [] : [`on ${target.machine.name}`]),
+  ].join('  ');
+  const branches = branchLines(target, nowMs, style, 'all');
+  const truths = truthTable(target.incarnations, nowMs, style);
+  const last = truths.length === 0 ? branches.length - 1 : branches.length;
+  return [
+    head,
+    ...branches.map((line, index) => `  ${index === last ? signs.last : signs.branch} ${line}`),
+    ...truths.map((line, index) => `  ${index === 0 ? signs.last : '  '} ${line}`),
+  ];
+}
+
+/** What there is to say of a target. With `trouble`, a detail is left out unless it shows what is amiss. */
+export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
+  const { admitted, adoption, attended } = target;
+  const detail = (lines: string[], isAmiss = false): string[] => (shown === 'all' || isAmiss ? lines : []);
+  const certificates = target.route?.certificates ?? [];
+  // The probe of a program that is still starting fails as a matter of course.
+  const hasBadProbe = attended.some(
+    ({ reading, state }) => reading?.good === false && state !== 'warming' && state !== null,
+  );
+  return [
+    ...silenceLines(target, nowMs, style),
+    ...(adoption === undefined
+      ? []
+      : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
+    ...downLines(target, nowMs),
+    ...maintenanceLines(target, nowMs, style),
+    ...detail(pollLines(target, nowMs, style), isPollAmiss(target)),
+    ...detail(askedLines(target, nowMs)),
+    ...detail(transactionLines(target, style)),
+    ...stagedLines(target, style),
+    ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
+    ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
+    ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
+    ...detail(siteLines(target.static, style), target.health !== 'healthy' && target.transaction === null),
+    ...detail(authorityLines(target, signsOf(style))),
+    ...routeTroubleLines(target),
+    ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),
+    ...detail(replicaLines(target, style), target.health !== 'healthy'),
+    ...(target.dependencies ?? []).flatMap((need) => detail([dependencyLine(need, style)], !need.ready)),
+    ...detail(driverLines(target)),
+    ...detail(
+      target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : [],
+    ),
+    ...detail(attendedLines(target, nowMs, style), hasBadProbe),
+    ...detail(
+      companionLines(target, style),
+      admitted?.companions?.some(({ state }) => state !== 'running'),
+    ),
+    ...(target.jobs ?? []).flatMap((job) => detail([jobLine(job, nowMs, style)], hasFailed(job))),
+    ...continuityLines(target, nowMs, style),
+    ...besideSilence(target).map((one) => incidentText(one, nowMs, style)),
+  ];
+}
+
+const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
+  printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
+
+/** The released `health` calls every transaction `deploying`. */
+export const isStopping = ({ health, transaction }: TargetStatus): boolean =>
+  health === 'deploying' && ['down', 'remove', 'leave'].includes(transaction?.kind ?? '');
+
+function downLines({ target, down, away, adoption }: TargetStatus, nowMs: number): string[] {
+  if (away !== undefined) return [`away    ${printable(away.reason)} ${printable(away.remedy)}`];
+  if (down === undefined) return [];
+  if (down.left === true) return [`left    this machine ${ago(down.since, nowMs)}`];
+  const last = down.revision === null ? '' : `; it served ${short(down.revision)}`;
+  const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;
+  const who = `by ${down.actor}, ${ago(down.since, nowMs)}${why}`;
+  if (adoption !== undefined && adoption.phase !== 'adopted') return [`down    ${who}${last}`];
+  const next = isReasonToLeave(down.reason ?? '')
+    ? 'its data is out of date; to move in again, run idunn adopt for that unit'
+    : `to start it: idunn up ${target}`;
+  return [`down    ${who}${last}; ${next}`];
+}
+
+/** Who asked for something last; a refused request counts, so that it need not be what runs. */
+function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number): string[] {
+  if (asked === null || (desired === 'down' && down !== undefined)) return [];
+  const ref = asked.ref === null ? '' : ` ${short(asked.ref)}`;
+  return [`asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${asked.rollback ? 'rollback' : desired}${ref}`];
+}
+
+function transactionLines({ transaction }: TargetStatus, style: Style): string[] {
+  if (transaction === null) return [];
+  const { id, kind, actor, phase, since, waitingOn, migration } = transaction;
+  const by = actor === undefined ? '' : `, by ${actor}`;
+  const line = `${kind}  ${style.bold(phase)} since ${timeOf(since)}${by}  ${style.dim(id)}`;
+  const lines = migration === undefined ? [line] : [line, `migration ${migrationText(migration)}`];
+  if (waitingOn === null || isWindowWait(waitingOn)) return lines;
+  return [...lines, `${style.note('waiting')} ${waitText(waitingOn)}`];
+}
+
+function stagedLines({ staged }: TargetStatus, style: Style): string[] {
+  if (staged === undefined) return [];
+  return [`${style.note('rollout')} ${stageText(staged)}`, ...stageLines(staged).map((line) => `        ${line}`)];
+}
+
+function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] {
+  const lines: string[] = [];
+  if (lease !== null) {
+    const holder = lease.activation === null ? 'nobody' : short(lease.activation);
+    lines.push(
+      lease.state === 'held'
+        ? `lease   epoch ${lease.epoch}, held by ${holder}`
+        : `lease   epoch ${lease.epoch}, ${lease.state}`,
+    );
+  }
+  if (route !== null) {
+    const members = route.members.map(({ incarnation, backend }) => `${backend} (${short(incarnation)})`);
+    const where = route.prefixes?.map((prefix) => route.endpoint + prefix).join(', ') ?? route.endpoint;
+    lines.push(`route   ${where} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
+  }
+  return lines;
+}
+
+function routeTroubleLines({ route }: TargetStatus): string[] {
+  const then = route?.members.length === 0 ? 'requests are held, then refused' : 'the others get its requests';
+  return (route?.absent ?? []).map(({ backend, because }) => `route   ${backend} has left: ${because}; ${then}`);
+}
+
+function certificateLine({
+  file,
+  names,
+  expiresAt,
+}: NonNullable<TargetStatus['route']>['certificates'][number]): string {
+  // Only a name of ACME is known before its certificate is.
+  const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
+  const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
+  return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;
+}
+
+function driverLines({ drivers }: TargetStatus): string[] {
+  if (drivers === undefined) return [];
+  const { workload, route, firewall } = drivers;
+  const end = workload.provesAllProcessesGone ? 'proves the end of every process' : 'sees only the main process end';
+  const lines = [`driver  ${workload.name} runs it: ${end}`];
+  if (route === null) return lines;
+  const can = [
+    route.holdsRequests ? 'holds requests' : 'holds no requests',
+    route.countsOpenRequests ? 'counts open ones' : 'waits the whole drain',
+    route.identifiesMember ? 'sees who answers' : 'cannot see who answers',
+  ];
+  return [...lines, `driver  ${route.name} carries it${firewall ? ', nftables allows it' : ''}: ${can.join(', ')}`];
+}
+
+/** What the attendant read last of each activation that it speaks for (F5). */
+function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, style: Style): string[] {
+  return attended.map(({ reading, inARow, activation }) => {
+    if (reading === null) return `${style.note('probe')}   ${short(activation)} has not been probed yet`;
+    const { good, said, body, readAt } = reading;
+    const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
+    const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
+    const replica = incarnations.find((one) => one.activation === activation)?.replica;
+    const whose = replica === undefined ? '' : `replica ${replica} `;
+    return `probe   ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
+  });
+}
+
+function companionLines({ admitted }: TargetStatus, style: Style): string[] {
+  return (admitted?.companions ?? []).map(({ name, state, pid, restarts, detail }) => {
+    const said = printable(state === 'unknown' ? `cannot be seen: ${detail}` : (detail ?? state));
+    const facts = [...(pid === null ? [] : [`pid ${pid}`]), ...(restarts === 0 ? [] : [plural(restarts, 'restart')])];
+    return `process ${name} ${[state === 'running' ? said : style.note(said), ...facts].join(', ')}`;
+  });
+}
+
+function continuityLines({ continuity }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (continuity.streak === 0) return [];
+  const next = continuity.nextAttemptAt === null ? '' : `, next attempt at ${timeOf(continuity.nextAttemptAt)}`;
+  const due = continuity.nextAttemptAt !== null && Date.parse(continuity.nextAttemptAt) < nowMs ? ' (due)' : '';
+  const why = continuity.lastFailure;
+  return [
+    `${style.note('restarts')}  ${plural(continuity.streak, 'failure')} in a row${next}${due}`,
+    ...(why === undefined ? [] : [`${style.bad(why.code)}  ${printable(`${why.reason} What to do: ${why.remedy}`)}`]),
+  ];
+}
+
+/** Expected, Present and Ready in columns, a row for each incarnation; disagreements below their row. */
+export function truthTable(incarnations: readonly IncarnationStatus[], nowMs: number, style: Style): string[] {
+  if (incarnations.length === 0) return [];
+  const names = ['incarnation', 'role', 'Expected', 'Present', 'Ready'].map(style.dim);
+  const cells = incarnations.map((one) => truthRow(one, nowMs, style));
+  const rows = table([names, ...cells]);
+  // On a narrow terminal the three truths stand below each other, whole; nothing of them is cut off.
+  const narrow = rows.some((row) => widthOf(row) + TREE_COLUMNS > style.columns);
+  const told = narrow ? cells.map((row) => stacked(names, row)) : rows.slice(1).map((row) => [row]);
+  return [
+    ...(narrow ? [] : rows.slice(0, 1)),
+    ...incarnations.flatMap(({ disagreements }, index) => [
+      ...(told[index] ?? []),
+      ...disagreements.map(
+        ({ code, detail }) => `  ${style.bad(`${signsOf(style).no} ${code}`)}: ${printable(detail)}`,
+      ),
+    ]),
+  ];
+}
+
+/** What the branches of a target's tree take at the left. */
+const TREE_COLUMNS = 5;
+
+/** Incarnation and role in one line, then each truth with its name. */
+function stacked(
+  [, , ...names]: readonly string[],
+  [incarnation = '', role = '', ...truths]: readonly string[],
+): string[] {
+  return [`${incarnation}  ${role}`, ...table(names.map((name, index) => [`  ${name}`, truths[index] ?? '']))];
+}
+
+function truthRow(one: IncarnationStatus, nowMs: number, style: Style): string[] {
+  const signs = signsOf(style);
+  return [
+    short(one.incarnation),
+    one.replica === undefined ? one.role : `${one.role} ${one.replica}`,
+    `${signs.yes} ${short(one.expected.revision)}`,
+    presentCell(one, nowMs, style),
+    one.ready === null
+      ? style.note(`${signs.doubt} not seen`)
+      : style.good(`${signs.yes} ${short(one.ready.receipt)}, ${ago(one.ready.observedAt, nowMs)}`),
+  ];
+}
+
+function presentCell({ present }: IncarnationStatus, nowMs: number, style: Style): string {
+  const signs = signsOf(style);
+  if (present === null) return style.note(`${signs.doubt} no presence yet`);
+  const word = `${present.state} #${present.sequence}, ${ago(present.observedAt, nowMs)}`;
+  if (!present.fresh) return style.note(`${signs.doubt} stale: ${word}`);
+  switch (present.state) {
+    case 'active':
+      return style.good(`${signs.yes} ${word}`);
+    case 'warming':
+      return `${signs.wait} ${word}`;
+    case 'degraded':
+      return style.note(`! ${word}`);
+    case 'failed':
+      return style.bad(`${signs.no} ${word}`);
+  }
+}

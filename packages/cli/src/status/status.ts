@@ -1,0 +1,117 @@
+import type { Status } from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import { reachable } from '../deploy/urls.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { fit } from '../render/table.ts';
+import { differenceNote } from '../upgrade/difference.ts';
+import { renderStatus } from './render.ts';
+import { renderBriefStatus } from './render-brief.ts';
+
+export interface StatusOptions extends CommonOptions {
+  readonly watch?: boolean;
+  readonly verbose?: boolean;
+}
+
+/** `idunn status [target]`: once, or drawn anew with every event. */
+export async function status(
+  environment: Environment,
+  target: string | undefined,
+  options: StatusOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const isBrief = environment.out.terminal && options.verbose !== true;
+  const lines = (value: Status): string[] => render(context, value, target, isBrief);
+  return options.watch === true ? watch(context, target, lines) : show(context, narrowed(context, target), lines);
+}
+
+async function narrowed(
+  { client, located }: Context,
+  target: string | undefined,
+): ReturnType<Context['client']['status']> {
+  const answer = await client.status(target);
+  if (!answer.ok) return answer;
+  const { batches: open = [], ...rest } = answer.value;
+  const batches = open.filter((batch) => target === undefined || batch.targets.some((one) => one.target === target));
+  const found = { ...rest, ...(batches.length > 0 && { batches }), foundBy: located.by };
+  if (target === undefined) return { ok: true, value: found };
+  const targets = found.targets.filter((one) => one.target === target);
+  const { region, machines: all = [], ...own } = found;
+  const machines = all.filter(({ name }) => name === targets[0]?.machine?.name);
+  const local = { ...own, ...(machines.length > 0 && { machines }) };
+  const services = region?.services.filter(({ service }) => service === target) ?? [];
+  if (region !== undefined && services.length > 0) {
+    return { ok: true, value: { ...local, targets, region: { ...region, services } } };
+  }
+  if (targets.length > 0) return { ok: true, value: { ...local, targets } };
+  const whole = await client.status();
+  if (!whole.ok) return whole;
+  return {
+    ok: false,
+    refusal: {
+      code: 'target-unknown',
+      reason: `the fleet ${found.fleet} has no target ${target}`,
+      remedy: 'Run idunn status to see the targets.',
+      detail: { targets: whole.value.targets.map((one) => one.target) },
+    },
+  };
+}
+
+function render(context: Context, value: Status, named: string | undefined, isBrief: boolean): string[] {
+  const { environment, located, style, server } = context;
+  // A laptop's command need not be the server's.
+  const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
+  const nowMs = environment.nowMs();
+  return [
+    ...(isBrief
+      ? renderBriefStatus(value, { named, nowMs, style, reachable: (url) => reachable(url, context) })
+      : renderStatus(value, `found by ${located.by}`, nowMs, style)),
+    ...(note.length === 0 ? [] : ['', ...note]),
+  ];
+}
+
+/** Drawn anew when something happened, and every second on a terminal so that ages stay true. */
+async function watch(
+  context: Context,
+  target: string | undefined,
+  linesOf: (value: Status) => string[],
+): Promise<number> {
+  const { environment, json } = context;
+  const stop = new AbortController();
+  const forget = environment.onInterrupt(() => stop.abort());
+  let drawing: Promise<void> = Promise.resolve();
+  let due = false;
+  const draw = async (): Promise<void> => {
+    due = false;
+    const answer = await narrowed(context, target);
+    if (stop.signal.aborted) return;
+    if (!answer.ok) refuse(environment, json, answer.refusal);
+    else if (json) printJson(environment, answer.value);
+    else {
+      const lines = linesOf(answer.value).map((line) => fit(line, environment.out.columns));
+      if (environment.out.terminal) environment.out.write('\u001b[H\u001b[2J');
+      printLines(environment.out, lines);
+    }
+  };
+  // At most one drawing runs and one is due, however many events come.
+  const drawSoon = (): void => {
+    if (due) return;
+    due = true;
+    drawing = drawing.then(draw);
+  };
+  const stopTicking = environment.out.terminal && !json ? environment.every(1_000, drawSoon) : () => undefined;
+  drawSoon();
+  for await (const followed of context.client.events({
+    signal: stop.signal,
+    ...(target === undefined ? {} : { target }),
+  })) {
+    if (followed.kind !== 'lost' || followed.retryMs < 100) drawSoon();
+  }
+  stopTicking();
+  forget();
+  await drawing;
+  return EXIT.done;
+}

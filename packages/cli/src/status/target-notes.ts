@@ -1,0 +1,31 @@
+import type { TargetStatus } from '@idunn/client';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+import { ago, short } from '../render/words.ts';
+
+export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (maintenance === undefined) return [];
+  const { actor, since, reason } = maintenance;
+  const why = reason === undefined ? '' : `: ${printable(reason)}`;
+  const end = `requests get 503 until idunn maintenance off ${target}`;
+  return [`${style.note('maintenance')} by ${actor}, ${ago(since, nowMs)}${why}; ${end}`];
+}
+
+const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
+  poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;
+
+export const isPollAmiss = (target: TargetStatus): boolean => target.poll?.state === 'failing' || isBehind(target);
+
+export function pollLines(target: TargetStatus, nowMs: number, style: Style): string[] {
+  if (target.poll === undefined) return [];
+  const { ref, everyMs, state, head, checkedAt, refusal } = target.poll;
+  const what = `poll    ${ref} every ${everyMs % 60_000 === 0 ? `${everyMs / 60_000} min` : `${everyMs / 1_000} s`}`;
+  const checked = checkedAt === null ? '' : `, asked ${ago(checkedAt, nowMs)}`;
+  if (refusal !== undefined) {
+    return [`${what}${checked}: ${style.bad(refusal.code)} ${printable(`${refusal.reason} ${refusal.remedy}`)}`];
+  }
+  if (state === 'paused') return [`${what}; paused until idunn up ${target.target}`];
+  if (!isBehind(target)) return [`${what}${checked}`];
+  const remedy = `push another commit, or run idunn up ${target.target}`;
+  return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];
+}

@@ -1,0 +1,94 @@
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { isTargetName, targetName } from '../program/arguments.ts';
+import { OR_HERE, targetHere } from '../program/here.ts';
+import { detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
+import type * as Commands from './env.ts';
+
+const EXAMPLES = `
+Examples:
+  idunn env set shop LOG_LEVEL=debug 'GREETING=Good morning'
+  idunn env set shop API_KEY --secret             asks for the value without showing it
+  idunn env unset shop LOG_LEVEL --no-restart`;
+
+const NAME = /^[A-Za-z_]\w{0,127}$/;
+const NAME_RULE = 'a name has up to 128 letters, digits and underscores, and no digit first';
+
+const commands = (): Promise<typeof Commands> => import('./env.ts');
+
+const withChangeOptions = (command: Command): Command =>
+  command
+    .option('--no-restart', 'only save the change; the next up or restart applies it')
+    .option('--force', 'also change a variable that Idunn fills in, or unset one that the recipe requires')
+    .addOption(reason)
+    .addOption(detach)
+    .addOption(timeout)
+    .addOption(plain)
+    .addOption(verbose);
+
+/** A wrong word is named by its place, because it may be a password (F30). */
+function checkNames(command: Command, names: readonly string[]): void {
+  const wrong = names.findIndex((name) => !NAME.test(name));
+  if (wrong !== -1) command.error(`error: variable ${wrong + 1}: ${NAME_RULE}`);
+  const twice = names.find((name, at) => names.indexOf(name) !== at);
+  if (twice !== undefined) command.error(`error: ${twice} is given twice`);
+  if (names.some((name) => name.startsWith('IDUNN_'))) command.error('error: names with IDUNN_ first belong to Idunn');
+}
+
+/** A first word that cannot be a target's name, such as `A=b` or `LOG_LEVEL`, is a variable. */
+async function targetAndWords(environment: Environment, command: Command): Promise<[string, string[]]> {
+  const [first = '', ...rest] = command.args;
+  const words = isTargetName(first) ? rest : command.args;
+  if (words.length === 0) command.error(`error: missing required argument '${command.registeredArguments[1]?.name()}'`);
+  return [isTargetName(first) ? first : await targetHere(environment, command), words];
+}
+
+export function envCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const env = idunn
+    .command('env')
+    .description('show and change the environment variables of a target')
+    .addHelpText('after', EXAMPLES);
+  withChangeOptions(
+    env
+      .command('set')
+      .description('set variables, and deploy the commit that serves with them')
+      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[variables...]', 'NAME=VALUE; with --secret, a single NAME reads its value from standard input')
+      .option('--secret', 'store the values encrypted, and never show them'),
+  ).action(async (_target, _words, { secret }: { secret?: boolean }, command: Command) => {
+    const [target, words] = await targetAndWords(environment, command);
+    const variables = words.map((word) => {
+      const at = word.indexOf('=');
+      return at === -1 ? { name: word } : { name: word.slice(0, at), value: word.slice(at + 1) };
+    });
+    const bare = variables.findIndex(({ value }) => value === undefined);
+    if (bare !== -1 && (secret !== true || variables.length > 1)) {
+      command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces`);
+    }
+    checkNames(
+      command,
+      variables.map(({ name }) => name),
+    );
+    finish(await (await commands()).changeVariables(environment, target, variables, command.optsWithGlobals()));
+  });
+  withChangeOptions(
+    env
+      .command('unset')
+      .description('remove variables, and deploy the commit that serves without them')
+      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[names...]', 'names of variables'),
+  ).action(async (_target, _names, _options, command: Command) => {
+    const [target, names] = await targetAndWords(environment, command);
+    checkNames(command, names);
+    const variables = names.map((name) => ({ name, value: null }));
+    finish(await (await commands()).changeVariables(environment, target, variables, command.optsWithGlobals()));
+  });
+  env
+    .command('list')
+    .description('list the variables, and which are not deployed yet; a secret shows only its name')
+    .argument('[target]', `a target ${OR_HERE}`, targetName)
+    .action(async (named: string | undefined, _options, command: Command) => {
+      const target = named ?? (await targetHere(environment, command));
+      finish(await (await commands()).listVariables(environment, target, command.optsWithGlobals()));
+    });
+}

@@ -1,0 +1,53 @@
+import type { VariableChanges, VariableList, VariableSetting } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
+import type { Style } from '../render/style.ts';
+import { table } from '../render/table.ts';
+
+/** On one line. Quotes show where a value is empty, or has spaces at its ends or a line break. */
+function shown(setting: VariableSetting | null): string {
+  if (setting === null) return '(not set)';
+  const { kind, value } = setting;
+  if (kind === 'secret') return `(secret ${value})`;
+  return /^[^\s"(\p{Cc}](?:\P{Cc}*[^\s\p{Cc}])?$/u.test(value) ? value : JSON.stringify(value);
+}
+
+const NOTES = { deployed: '', pending: 'not deployed yet', 'not-asked': 'not given: the recipe does not ask for it' };
+
+export function renderVariables({ target, variables }: VariableList, style: Style): string[] {
+  if (variables.length === 0) return [`No variables. idunn env set ${target} NAME=VALUE sets one.`];
+  return table(
+    variables.map(({ name, setting, state }) => {
+      const note = NOTES[state] || (setting?.kind === 'slots' ? 'filled in by Idunn' : '');
+      return [name, note === '' ? shown(setting) : `${shown(setting)}  ${style.dim(`# ${note}`)}`];
+    }),
+  );
+}
+
+export function renderVariableChanges({ target, changes, ref }: VariableChanges, deploys: boolean): string[] {
+  const lines = changes.flatMap(({ name, change, before, after }) => {
+    const line = `${name} of ${target}: ${before === null && after === null ? 'was not set' : change}`;
+    if (after?.kind === 'secret') return `${line}, stored as a secret`;
+    if (before?.kind !== 'secret') return line;
+    return [line, `Its value is still stored. idunn secret remove ${target} ${before.value} deletes it.`];
+  });
+  if (ref === null) return [...lines, `${target} is not running. idunn up ${target} starts it with these settings.`];
+  return deploys ? lines : [...lines, `Saved, and not deployed. idunn restart ${target} applies it.`];
+}
+
+/** After a deployment that failed: what the settings now are, and the way back. */
+export function renderNotDeployed({ target, file, changes }: VariableChanges): string[] {
+  const changed = changes.filter(({ change }) => change !== 'unchanged');
+  const undo = changed.map(({ name, before }) => {
+    if (before === null) return shellLine(['idunn', 'env', 'unset', target, name]);
+    if (before.kind === 'text') return shellLine(['idunn', 'env', 'set', target, `${name}=${before.value}`]);
+    if (before.kind === 'secret') return `idunn env set ${target} ${name} --secret`;
+    return `in ${file}, write ${name} = ${JSON.stringify(before.value)}`;
+  });
+  const hasSecret = changed.some(({ before, after }) => before?.kind === 'secret' && after?.kind === 'secret');
+  return [
+    `The change is saved, but not deployed. The next up or restart of ${target} tries it again:`,
+    ...table(changes.map(({ name, after }) => [`  ${name}`, shown(after)])),
+    ...(hasSecret ? ['A restart after a crash reads the new value of a secret too.'] : []),
+    ...(undo.length === 0 ? [] : ['To undo it:', ...undo.map((line) => `  ${line}`)]),
+  ];
+}
