@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { homedir } from 'node:os';
 import { createInterface } from 'node:readline/promises';
-import type { Environment as InstallEnvironment } from '@idunn/install/system';
+import type { InstallEnvironment } from '@idunn/install/system';
 import { ownUser } from '@idunn/kernel';
 import type { HiddenPrompt } from './secret-input.ts';
 

@@ -1,6 +1,6 @@
 import { type AdoptionRehearsal, type Answer, answered } from '@idunn/client';
 import type { Facts } from '@idunn/init';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 import { holdersOf, processesIn } from './edge/processes.ts';
 import { addressOf, listOf } from './fitness.ts';
 import type { Adoption } from './phases.ts';
@@ -30,7 +30,7 @@ export interface Prepared {
 }
 
 /** All that is slow or may be refused, while the unit serves: secrets, plan, build and rehearsal. */
-export async function prepare(context: Context, seen: Look, target: string): Promise<Answer<Prepared>> {
+export async function prepare(context: InstallContext, seen: Look, target: string): Promise<Answer<Prepared>> {
   const { client, environment } = context;
   const { service, data, named } = seen;
   const { unit, properties } = service;
@@ -94,7 +94,7 @@ export async function prepare(context: Context, seen: Look, target: string): Pro
 }
 
 /** Gives each stored secret that the binding names, and that has no value, the one of the unit's variable. */
-async function storeSecrets({ client }: Context, { service }: Look, target: string): Promise<Answer<unknown>> {
+async function storeSecrets({ client }: InstallContext, { service }: Look, target: string): Promise<Answer<unknown>> {
   const listed = await client.secrets(target);
   if (!listed.ok) return listed;
   const secrets = listed.value.secrets.flatMap(({ name, source, version }) => {

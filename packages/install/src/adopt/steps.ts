@@ -1,5 +1,5 @@
 import type { Answer, TransactionAnswer } from '@idunn/client';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 import { holdersOf, listensOf, processesIn, stampOf } from './edge/processes.ts';
 import { bar, dropInOf, isBarred, lift, show, systemctl } from './edge/systemd.ts';
 import type { Adoption, Step, StepResult } from './phases.ts';
@@ -13,13 +13,13 @@ const DONE = { ok: true } as const;
 
 /** The effects of an adoption. Each step looks first, so it can be repeated after a death at any point (I6). */
 export class AdoptionSteps {
-  readonly #context: Context;
+  readonly #context: InstallContext;
   /** When this command stopped the side that served, and when it saw the other serve. */
   stoppedAtMs: number | null = null;
   servedAtMs: number | null = null;
   keptIn: readonly string[] = [];
 
-  constructor(context: Context) {
+  constructor(context: InstallContext) {
     this.#context = context;
   }
 

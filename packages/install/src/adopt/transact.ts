@@ -1,15 +1,15 @@
 import { type Answer, type CommandRequest, type TargetStatus, type TransactionAnswer } from '@idunn/client';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 
 const LOOK_AGAIN_MS = 40;
 /** How long a daemon that is gone is waited for, where nothing is safe without it. */
 const DAEMON_MS = 60_000;
 
-export const pause = ({ environment }: Context): Promise<void> =>
+export const pause = ({ environment }: InstallContext): Promise<void> =>
   new Promise((wake) => void environment.after(LOOK_AGAIN_MS, wake));
 
 /** Asks again while the daemon is away: its unit restarts it. */
-export async function patiently<T>(context: Context, ask: () => Promise<Answer<T>>): Promise<Answer<T>> {
+export async function patiently<T>(context: InstallContext, ask: () => Promise<Answer<T>>): Promise<Answer<T>> {
   let untilMs: number | null = null;
   for (;;) {
     const answer = await ask();
@@ -21,7 +21,7 @@ export async function patiently<T>(context: Context, ask: () => Promise<Answer<T
   }
 }
 
-export async function statusOf({ client }: Context, target: string): Promise<Answer<TargetStatus | undefined>> {
+export async function statusOf({ client }: InstallContext, target: string): Promise<Answer<TargetStatus | undefined>> {
   const status = await client.status();
   return status.ok ? { ok: true, value: status.value.targets.find((one) => one.target === target) } : status;
 }
@@ -30,7 +30,7 @@ export type Concluded = NonNullable<TransactionAnswer['result']> & { readonly re
 
 /** Submits a command and waits for its outcome. `meanwhile` sees it at each look. */
 export async function transact(
-  context: Context,
+  context: InstallContext,
   request: CommandRequest,
   meanwhile: (view: TransactionAnswer) => Promise<void> = async () => {},
 ): Promise<Answer<Concluded>> {

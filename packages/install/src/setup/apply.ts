@@ -2,7 +2,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Answer, answered, createClient, declined, type FleetDirectories, operatorSocket } from '@idunn/client';
 import { replaceFile } from '@idunn/kernel';
-import type { Environment } from '../system/context.ts';
+import type { InstallEnvironment } from '../system/context.ts';
 import { isRunning } from '../system/fleet-files.ts';
 import { runSystemProgram } from '../system/system-program.ts';
 import { controlUnit, systemctl, type Unit } from '../system/unit.ts';
@@ -11,7 +11,7 @@ import type { SetupAction, SetupChange } from './model.ts';
 import { commandLine } from './model.ts';
 
 export interface SetupContext {
-  readonly environment: Environment;
+  readonly environment: InstallEnvironment;
   readonly located: { readonly directory: string };
   readonly directories: FleetDirectories;
   readonly unit: Unit;
@@ -78,7 +78,7 @@ async function write({ path, text, mode }: Extract<SetupAction, { kind: 'write' 
 }
 
 async function run(
-  environment: Environment,
+  environment: InstallEnvironment,
   { argv, root, input }: Extract<SetupAction, { kind: 'run' }>,
   change: SetupChange,
 ): Promise<Answer<unknown>> {
@@ -96,7 +96,7 @@ async function run(
 const failed = (reason: string, remedy: string): Answer<never> =>
   declined('setup-failed', reason, `${remedy} Then run idunn setup again as before; it goes on from here.`);
 
-const untilGone = (environment: Environment, pids: readonly number[]): Promise<Answer<unknown>> =>
+const untilGone = (environment: InstallEnvironment, pids: readonly number[]): Promise<Answer<unknown>> =>
   until(
     environment,
     async () => !(await Promise.all(pids.map(isRunning))).includes(true),
@@ -105,7 +105,7 @@ const untilGone = (environment: Environment, pids: readonly number[]): Promise<A
   );
 
 async function until(
-  environment: Environment,
+  environment: InstallEnvironment,
   holds: () => Promise<boolean>,
   reason: string,
   remedy: string,

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Answer, answered, boundNeeds, createClient, declined, OBSERVER, operatorSocket } from '@idunn/client';
-import type { Environment } from '../system/context.ts';
+import type { InstallEnvironment } from '../system/context.ts';
 import { KEPT_VARIABLES } from '../system/daemon-process.ts';
 import { runSystemProgram } from '../system/system-program.ts';
 import { systemctl, type Unit, unitOf } from '../system/unit.ts';
@@ -17,7 +17,7 @@ import { STAMP } from './unit-text.ts';
 const OF_SESSION: ReadonlySet<string> = new Set(['HOME', 'TMPDIR', 'XDG_RUNTIME_DIR', 'NODE_COMPILE_CACHE']);
 
 /** Only reads. */
-export async function lookAtSetup(environment: Environment, place: SetupPlace): Promise<Answer<SetupFacts>> {
+export async function lookAtSetup(environment: InstallEnvironment, place: SetupPlace): Promise<Answer<SetupFacts>> {
   const { fleet, directories } = place;
   const { user } = environment;
   const unit = unitOf(environment, fleet.id);
@@ -60,7 +60,7 @@ export async function lookAtSetup(environment: Environment, place: SetupPlace): 
 }
 
 /** Outside the fleet's directories: a fleet that moves to another machine takes none of this with it. */
-export const recordFileOf = ({ root, home }: Environment, id: string): string =>
+export const recordFileOf = ({ root, home }: InstallEnvironment, id: string): string =>
   join(root ? '/var/lib/idunn' : join(home, '.local/state/idunn'), `${id}.setup.json`);
 
 export async function readRecord(file: string): Promise<Answer<SetupRecord | null>> {

@@ -10,7 +10,7 @@ import {
   locateFleet,
 } from '@idunn/client';
 import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/init';
-import type { Environment } from '../system/context.ts';
+import type { InstallEnvironment } from '../system/context.ts';
 import { exists } from '../system/write-once.ts';
 
 /** The fleet that a target is added to, and what it gets there. */
@@ -31,7 +31,7 @@ export const LONGEST_RUNTIME_BYTES = 71;
 
 /** Finds the fleet as every command does; one that `--fleet` names and that is not there is made. */
 export async function placeInFleet(
-  environment: Environment,
+  environment: InstallEnvironment,
   options: { readonly fleet?: string; readonly port?: number },
   target: string,
 ): Promise<Answer<FleetPlacement>> {

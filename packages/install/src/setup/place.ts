@@ -15,7 +15,7 @@ import {
   POINTER_FILE,
 } from '@idunn/client';
 import { comment, listOf, paragraphs, quoted } from '@idunn/init';
-import type { Environment } from '../system/context.ts';
+import type { InstallEnvironment } from '../system/context.ts';
 import { sudoCaller } from '../system/sudo-caller.ts';
 import { exists } from '../system/write-once.ts';
 import type { SetupFacts } from './model.ts';
@@ -30,7 +30,10 @@ export interface SetupPlace {
 const STANDARD_ID = 'main';
 
 /** Finds the fleet as every command does. Without one, it is the one to be made where later commands look. */
-export async function placeSetup(environment: Environment, option: string | undefined): Promise<Answer<SetupPlace>> {
+export async function placeSetup(
+  environment: InstallEnvironment,
+  option: string | undefined,
+): Promise<Answer<SetupPlace>> {
   const { directory, home, root } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
   const standard = root ? '/etc/idunn' : join(variable('XDG_CONFIG_HOME') ?? join(home, '.config'), 'idunn');
@@ -57,7 +60,11 @@ export async function placeSetup(environment: Environment, option: string | unde
   return answered({ fleet: { id, directory: await resolved(place), text }, directories });
 }
 
-async function existing(environment: Environment, directory: string, standard: string): Promise<Answer<SetupPlace>> {
+async function existing(
+  environment: InstallEnvironment,
+  directory: string,
+  standard: string,
+): Promise<Answer<SetupPlace>> {
   const { root, home, user } = environment;
   if (!root && (await stat(directory)).uid !== user.uid) {
     return declined(
@@ -82,7 +89,7 @@ async function existing(environment: Environment, directory: string, standard: s
   return declined('fleet-pointer-invalid', `${quoted(id)} is no id of a fleet`, `Correct ${FLEET_FILE}.`);
 }
 
-const underSystemd = (environment: Environment): Account => ({
+const underSystemd = (environment: InstallEnvironment): Account => ({
   root: environment.root,
   home: environment.home,
   variable: (name) => (name === 'XDG_RUNTIME_DIR' ? `/run/user/${environment.user.uid}` : environment.variable(name)),

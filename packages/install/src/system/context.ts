@@ -1,7 +1,7 @@
 import type { Client, FleetDirectories, Located } from '@idunn/client';
 
 /** The user, the clock and the terminal of the process. Tests bring their own. */
-export interface Environment {
+export interface InstallEnvironment {
   readonly directory: string;
   readonly home: string;
   /** Who runs the command. */
@@ -20,8 +20,8 @@ export interface Environment {
 }
 
 /** A fleet on this machine, and a client of its daemon. */
-export interface Context {
-  readonly environment: Environment;
+export interface InstallContext {
+  readonly environment: InstallEnvironment;
   readonly json: boolean;
   readonly located: Located;
   readonly directories: FleetDirectories;

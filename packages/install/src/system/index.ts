@@ -1,4 +1,4 @@
-export type { Environment } from './context.ts';
+export type { InstallEnvironment } from './context.ts';
 export { becomeDaemon, startDetached, startForeground } from './daemon-process.ts';
 export { decline } from './decline.ts';
 export { isRunning, removeFleetFiles } from './fleet-files.ts';

@@ -1,4 +1,4 @@
-import type { Environment } from './context.ts';
+import type { InstallEnvironment } from './context.ts';
 
 export interface SudoCaller {
   readonly name: string;
@@ -7,7 +7,7 @@ export interface SudoCaller {
 }
 
 /** The ordinary user who ran this command through sudo; `null` if nobody did. */
-export function sudoCaller(environment: Environment): SudoCaller | null {
+export function sudoCaller(environment: InstallEnvironment): SudoCaller | null {
   const [name = '', uid = '', gid = ''] = ['USER', 'UID', 'GID'].map((part) => environment.variable(`SUDO_${part}`));
   const isNamed = name !== '' && /^[1-9]\d*$/.test(uid) && /^\d+$/.test(gid);
   return environment.root && isNamed ? { name, uid: Number(uid), gid: Number(gid) } : null;

@@ -1,7 +1,7 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined, fleetIdIn } from '@idunn/client';
-import type { Environment } from './context.ts';
+import type { InstallEnvironment } from './context.ts';
 import { runSystemProgram } from './system-program.ts';
 import { exists } from './write-once.ts';
 
@@ -12,7 +12,7 @@ export interface Unit {
   readonly file: string;
 }
 
-export function unitOf({ root, home }: Pick<Environment, 'root' | 'home'>, fleetId: string): Unit {
+export function unitOf({ root, home }: Pick<InstallEnvironment, 'root' | 'home'>, fleetId: string): Unit {
   const name = `idunn-${fleetId}.service`;
   return root
     ? { name, manager: 'system', file: join('/etc/systemd/system', name) }
@@ -27,7 +27,7 @@ export const fleetLine = (directory: string): string => `X-IdunnFleet=${JSON.str
 
 /** The unit that `idunn setup` wrote for this fleet; `null` if systemd does not run its daemon. */
 export async function installedUnit(
-  environment: Pick<Environment, 'root' | 'home'>,
+  environment: Pick<InstallEnvironment, 'root' | 'home'>,
   fleet: string,
 ): Promise<Unit | null> {
   const id = await fleetIdIn(fleet);

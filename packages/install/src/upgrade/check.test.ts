@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { answered, REVOCATIONS } from '@idunn/client';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
 import { checkMove } from './check.ts';
 import type { VersionMove } from './choose.ts';
@@ -26,7 +26,11 @@ test('I13: the fleet does not go back to a version that would ignore a revocatio
     mkdirSync(dirname(commandOf(work, 'old')), { recursive: true });
     writeFileSync(commandOf(work, 'old'), `#!/bin/sh\necho '${check}'\n`, { mode: 0o755 });
     const client = { fleet: async () => AWAY, lives: async () => lives };
-    const context = { client, located: { directory: work }, directories: { releases: work } } as unknown as Context;
+    const context = {
+      client,
+      located: { directory: work },
+      directories: { releases: work },
+    } as unknown as InstallContext;
     const checked = await checkMove(context, work, {
       to: { version: '0.1.0', build: 'old' },
       back: true,

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, type FleetCheck, REVOCATIONS, type RefusalAnswer } from '@idunn/client';
 import { short } from '@idunn/client/words';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
 import { maintain } from '../system/maintenance.ts';
 import { nameOf, type VersionMove } from './choose.ts';
@@ -17,7 +17,7 @@ const unfit = (version: KeptVersion, reason: string, detail?: RefusalAnswer['det
  * and is too old to be asked more.
  */
 export async function askVersion(
-  { located }: Context,
+  { located }: InstallContext,
   versions: string,
   version: KeptVersion,
 ): Promise<Answer<FleetCheck | null>> {
@@ -36,7 +36,7 @@ export interface MoveCheck {
 }
 
 /** A full disk may have kept a revocation from being copied, so the copies count only without a daemon. */
-async function revokedBuilds({ client, directories }: Context): Promise<readonly string[]> {
+async function revokedBuilds({ client, directories }: InstallContext): Promise<readonly string[]> {
   const lives = await client.lives();
   if (lives.ok) return lives.value.builds.flatMap(({ state, build }) => (state === 'revoked' ? short(build) : []));
   const names = await readdir(join(directories.releases, REVOCATIONS)).catch((error: NodeJS.ErrnoException) =>
@@ -47,7 +47,7 @@ async function revokedBuilds({ client, directories }: Context): Promise<readonly
 
 /** Everything that can refuse a move, before anything is stopped. */
 export async function checkMove(
-  context: Context,
+  context: InstallContext,
   versions: string,
   { to, back }: VersionMove,
 ): Promise<Answer<MoveCheck>> {

@@ -1,5 +1,5 @@
 import { type Answer, answered, OBSERVER, type Version } from '@idunn/client';
-import type { Context } from '../system/context.ts';
+import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
 import { maintain } from '../system/maintenance.ts';
 import { controlUnit, type Unit } from '../system/unit.ts';
@@ -17,7 +17,7 @@ const SETTLE_LIMIT_MS = 120_000;
 const LOOK_MS = 100;
 
 export interface UpgradeContext {
-  readonly context: Context;
+  readonly context: InstallContext;
   readonly versions: string;
   readonly unit: Unit | null;
   /** Tells a person of a step. */
@@ -98,10 +98,10 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
 const isOf = async (daemon: Version, { build }: KeptVersion): Promise<boolean> =>
   (daemon.build ?? (await examine(daemon)).installation?.build) === build;
 
-const pause = ({ environment }: Context): Promise<void> =>
+const pause = ({ environment }: InstallContext): Promise<void> =>
   new Promise((resolve) => void environment.after(LOOK_MS, resolve));
 
-async function stopDaemons(context: Context): Promise<Answer<'gone'>> {
+async function stopDaemons(context: InstallContext): Promise<Answer<'gone'>> {
   const beganMs = context.environment.nowMs();
   for (;;) {
     const [pids, tookMs] = [await daemonsOf(context.located.directory), context.environment.nowMs() - beganMs];
@@ -115,7 +115,7 @@ async function stopDaemons(context: Context): Promise<Answer<'gone'>> {
   }
 }
 
-export async function settle(context: Context, version: KeptVersion): Promise<Answer<readonly string[]>> {
+export async function settle(context: InstallContext, version: KeptVersion): Promise<Answer<readonly string[]>> {
   const { client, environment } = context;
   const untilMs = environment.nowMs() + SETTLE_LIMIT_MS;
   const first = await client.version();

@@ -4,7 +4,7 @@ import { chmod, mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { replaceFile } from '@idunn/kernel';
-import type { Environment } from '../../system/context.ts';
+import type { InstallEnvironment } from '../../system/context.ts';
 import { listOf } from '../fitness.ts';
 import { commandOf, type Properties, systemctlOf, type UnitName } from '../service.ts';
 
@@ -38,7 +38,7 @@ export async function show(unit: UnitName): Promise<Properties> {
 /** It sorts last, so that no other drop-in resets its condition. */
 const DROP_IN = 'zz-idunn-adopted.conf';
 
-export function dropInOf(environment: Environment, { name, user }: UnitName): string {
+export function dropInOf(environment: InstallEnvironment, { name, user }: UnitName): string {
   const own = environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config');
   return join(user ? join(own, 'systemd/user') : '/etc/systemd/system', `${name}.d`, DROP_IN);
 }
