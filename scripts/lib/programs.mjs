@@ -36,5 +36,7 @@ export const AGENT_PROGRAMS = [
   'drivers/runtime/process/exec/keeper',
   'drivers/runtime/process/gate/launcher',
   'drivers/state/sqlite-lease/worker',
+  'drivers/traffic/acme/orderer',
   'release/audit/thread',
+  'router/main',
 ];

@@ -95,19 +95,26 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   };
   const host = await openHost(options, (context) => system.drivers(context));
   const { drivers, facts: ownFacts, logs, upkeep, backups, contracts: _, beginAttending, close, ...served } = host;
-  const { workload, attendant } = drivers;
+  const { workload, attendant, traffic } = drivers;
+  const { route, routeSettings, certificates, ...everywhere } = served;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
   await watchLaunched(workload, log);
   beginAttending();
+  await traffic.resume();
 
   async function accepts(plan: Plan): Promise<Outcome<'accepted'>> {
     if (plan.package === undefined && system.findProgram('git') === null) {
       const remedy = `Install git on ${machine}, and start its agent again.`;
       return refused(refusal('program-missing', `The agent of ${machine} finds no git in its PATH.`, { remedy }));
     }
-    const fits = drivers.accepts?.(plan) ?? ok(null);
-    if (!fits.ok) return fits;
+    const fits = drivers.accepts?.(plan);
+    if (fits?.ok === false) return fits;
+    const nft = plan.route?.firewall && (await (await import('@idunn/drivers/firewall')).tryFirewall(options.name));
+    if (nft && nft.kind !== 'usable') {
+      const reason = `${plan.target} needs the driver nftables on ${machine}: ${nft.because}`;
+      return refused(refusal('driver-unavailable', reason, { remedy: nft.remedy }));
+    }
     const readable = await checkReadable(plan.target, plannedSecrets(plan), secrets);
     return readable.ok ? ok('accepted') : readable;
   }
@@ -116,8 +123,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
   const guarded = guardedHost(context, ownFacts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
-    ...served,
-    ...(drivers.linux && { backups, secrets: received.port }),
+    ...(drivers.linux === undefined ? everywhere : { ...served, backups, secrets: received.port }),
     release: { ...host.release, accepts },
     host: {
       async look(asked) {
@@ -167,7 +173,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       for (const { target, pid } of left ?? []) {
         log('programs', pid === null ? `${target} may have left a process` : `${target} runs on as process ${pid}`);
       }
-      if (left?.length === 0) await attendant.stop();
+      if (left?.length === 0) await Promise.all([attendant.stop(), traffic.stopIfIdle()]);
       await close();
     },
   };

@@ -25,7 +25,7 @@ export interface AgentNeeds {
   readonly target?: string | undefined;
   readonly powers?: readonly AgentPower[];
   readonly programs: readonly string[];
-  /** State roots, secret files, mounts and devices. */
+  /** State roots, secret and certificate files, mounts and devices. */
   readonly paths: readonly string[];
 }
 
@@ -36,11 +36,13 @@ interface Asked {
   readonly health?: HealthContract | undefined;
   readonly runners?: Plan['runners'];
   readonly transition?: NonNullable<Plan['transition']>;
+  readonly route?: Plan['route'];
+  readonly paths?: readonly string[] | undefined;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
-  const { target, launch, state, health, runners = {} } = asked;
+  const { target, launch, state, health, route, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const runs = changesState(asked) ? migrationRuns(asked) : [];
@@ -59,6 +61,8 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
       ...(state ? [state.root, ...state.stores.map(({ path }) => join(state.root, path)).filter(leaves(state))] : []),
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
       ...confined.flatMap(({ mounts, devices = [] }) => [...mounts.map(({ source }) => source), ...devices]),
+      ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),
+      ...(asked.paths ?? []),
     ],
   };
 }

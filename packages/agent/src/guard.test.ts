@@ -14,7 +14,7 @@ const plan = JSON.parse(
   readFileSync(new URL('../../release/src/golden/plan-v1.json', import.meta.url), 'utf8'),
 ) as Plan;
 const SECRET = '/etc/idunn/secrets/ghostlight-api-key';
-const ALL = ['targets = ["ghostlight"]', `places = ["/srv/ghostlight", "${SECRET}"]`];
+const ALL = ['targets = ["ghostlight"]', `places = ["/srv/ghostlight", "${SECRET}"]`, 'powers = ["route"]'];
 const NODE = ['[programs]', 'node = "/usr/bin/node"'];
 const { target, launch, state, health } = plan;
 const start = { method: 'workload.start', target, launch, state };
@@ -47,7 +47,7 @@ test('a refused plan names the lines that make the agent accept it, and they cou
   const why = await guard({ method: 'release.accepts', target, plan });
   assert.ok(why !== null);
   const { lines } = why.detail as { lines: string[] };
-  assert.deepEqual(lines, ['targets = ["other", "ghostlight"]', ALL[1], ...NODE]);
+  assert.deepEqual(lines, ['targets = ["other", "ghostlight"]', ALL[2], ALL[1], ...NODE]);
   write(...lines);
   assert.equal(await guard({ method: 'release.accepts', target, plan }), null);
 });
@@ -101,6 +101,23 @@ test('a state lies in the directory or a place, never in the agent’s own files
     assert.equal(await at(root), 'agent-not-granted', root);
   }
   assert.equal(await at(join(directory, 'data'), [{ id: 'a', kind: 'files', path: '../agent' }]), 'agent-not-granted');
+});
+
+test('a route needs its powers and its certificate files, and only the built-in router carries it', async (t) => {
+  const { guard, codeOf, write } = machine(t, 'targets = ["ghostlight"]');
+  const stage = (more: object) => ({
+    method: 'route.stage',
+    target,
+    route: { ...(plan.route ?? assert.fail()), ...more },
+  });
+  const tls = { acme: true, certificates: [{ certificate: '/srv/a.pem', key: '/srv/a.key' }] };
+  const all = /the power route, the power acme, the power firewall, \/srv\/a\.pem, \/srv\/a\.key\.$/;
+  assert.match((await guard(stage({ tls, firewall: true })))?.reason ?? '', all);
+  assert.equal(await codeOf({ method: 'route.remove' }), null);
+  write(...ALL);
+  assert.equal(await codeOf(stage({})), null);
+  assert.equal(await codeOf(stage({ proxy: { driver: 'haproxy' } })), 'agent-not-granted');
+  assert.equal(await codeOf({ method: 'certificates.order' }), 'agent-not-granted');
 });
 
 test('a target that was taken out can be stopped and not started; one that was never granted, neither', async (t) => {

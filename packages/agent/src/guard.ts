@@ -1,4 +1,4 @@
-import { type Refusal, unknown } from '@idunn/kernel';
+import { type Refusal, refusal, unknown } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
 import type { HostPort } from '@idunn/release';
 import { backupPaths, Grants, needsOf } from './grants.ts';
@@ -25,12 +25,18 @@ export function createGuard(
   context: GuardContext,
 ): (call: CallSubject & { readonly method: string }) => Promise<Refusal | null> {
   return async (call) => {
-    const { method, plan, launch, target } = call;
+    const { method, plan, launch, target, state } = call;
     if (method === 'host.look' || OWN_RECORDS.test(method)) return null;
-    const begins = method.startsWith('release.') ? plan !== undefined : launch !== undefined;
+    const route = plan?.route ?? call.route;
+    if (route?.proxy !== undefined || route?.inRegion === true) {
+      return refusal('agent-not-granted', `The agent of ${context.machine} runs only the built-in router.`);
+    }
+    const begins = method.startsWith('release.') ? plan !== undefined : (launch ?? call.route) !== undefined;
     const called = powersOfCall(method);
     const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
-    const needs = needsOf(begins ? (plan ?? call) : { target: isExcused ? undefined : target, state: call.state });
+    const needs = needsOf(
+      begins ? (plan ?? call) : { target: isExcused ? undefined : target, state, paths: call.paths },
+    );
     const powers = [...needs.powers, ...called];
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
     if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;
@@ -71,7 +77,7 @@ export function guardedHost(
       const facts = await host.look({
         ...asked,
         directories,
-        listen: [],
+        listen: context.config.read().granted.powers.includes('route') ? (asked.listen ?? []) : [],
         disk: root[0] ?? context.directories.releases,
       });
       return { ...facts, directories: { ...Object.fromEntries(apart), ...facts.directories } };

@@ -1,6 +1,6 @@
 import { type AgentPower, type LaunchContract, type Plan, plannedSecrets, withCommandSecrets } from '@idunn/release';
 
-type Asked = Partial<Pick<Plan, 'runners' | 'transition'>> & { readonly launch?: LaunchContract | undefined };
+type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route'>> & { readonly launch?: LaunchContract | undefined };
 
 /** A recipe may list migrations that its binding does not permit. Those never run. */
 export const changesState = ({ transition }: Asked): boolean =>
@@ -24,11 +24,15 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
   ['backups', changesState],
   ['restore', changesState],
   ['secrets', hasStoredSecret],
+  ['route', ({ route }) => Boolean(route)],
+  ['acme', ({ route }) => route?.tls?.acme === true],
+  ['firewall', ({ route }) => route?.firewall === true],
 ];
 
 /** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
 const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
   exec: 'exec',
+  'certificates.order': 'acme',
   backups: 'backups',
   restore: 'restore',
   migration: 'migrations',

@@ -138,6 +138,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     releaseIfDown(context.store, drivers, target).catch((err: unknown) => {
       if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');
     });
+  drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
   const polling = composePolling(context, drivers, () => served);
   engine.subscribe((event) => {
     if (event.event === 'outcome') polling.look(event.target);
@@ -184,7 +185,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       const begunMs = context.machine.clock.monotonicMs();
       // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
       await region.inTurn(() => region.open());
-      drivers.sites.routes.resume();
+      await drivers.hosts.local.drivers.traffic.resume();
       await engine.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
@@ -223,12 +224,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await certificates.stop();
       await Promise.all([region.stop(), engine.stop()]);
       await backupsEnded;
-      drivers.sites.routes.close();
-      drivers.sites.server.letGo();
       drivers.link.close();
       drivers.bootstrap.close();
-      drivers.routes.close();
-      drivers.router.close();
       await drivers.hosts.local.close();
       await context.store.close();
     },
@@ -287,8 +284,6 @@ async function engineOver(
     ...drivers.hosts.local,
     workload: rehearsed.over(drivers.workload),
     removal: createRemoval(context, drivers),
-    route: drivers.routes,
-    site: drivers.sites.port,
   };
   return createEngine(
     {
@@ -309,7 +304,7 @@ async function engineOver(
         observer: link,
         router: drivers.router.link,
         attendant: drivers.hosts.local.attendant.link,
-        'file-server': drivers.sites.server.link,
+        'file-server': drivers.hosts.local.drivers.traffic.fileServer.link,
       },
     },
     {

@@ -57,7 +57,6 @@ export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS, ...MACHINE_KINDS] as
 
 /** The record store's file in the state directory. */
 export const RECORDS = 'records.sqlite';
-export const ROUTED_SITES = 'sites.json';
 
 /** The host dependencies that the entry point injects. */
 export interface DaemonHost {

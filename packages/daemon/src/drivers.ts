@@ -5,25 +5,19 @@ import {
   type BootstrapCorrelator,
   CommitSubjects,
   checkReadable,
-  createAcmeDriver,
   createBootstrapCorrelator,
   createGitSource,
   createObserverLink,
-  createRouterDriver,
   type FindSandbox,
   findBubblewrap,
   findProgram,
   type GitSource,
-  isFileServer,
-  moveToScope,
   type ObserverDriver,
   type ProcessDriver,
   type Reading,
-  type RouteFiles,
+  type RouteDispatch,
   type RouterDriver,
   readSecret,
-  routeFiles,
-  routerBuild,
   type SqliteLease,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
@@ -60,10 +54,7 @@ import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { packagesOn } from './registry/packages.ts';
 import { barFor } from './routes/bar.ts';
-import { composeRoutes } from './routes/compose.ts';
-import type { FleetRoutes } from './routes/firewall.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
-import { composeSites, fileServerOn, type Sites } from './sites.ts';
 import { builtLast } from './verify/dossier.ts';
 
 /** The drivers for all external systems that the daemon uses. */
@@ -87,10 +78,8 @@ export interface Drivers {
   readonly backup: BackupDriver;
   /** The built-in router only. Operations on a single route go through `routes`. */
   readonly router: RouterDriver;
-  readonly routes: FleetRoutes;
-  readonly routeFiles: RouteFiles;
+  readonly routes: RouteDispatch;
   readonly routeSettings: RouteSettingsKeeper;
-  readonly sites: Sites;
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
@@ -206,7 +195,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, backup, digests, mover, linux } = host.drivers;
+  const { workload, lease, backup, traffic, mover, linux } = host.drivers;
   const { delegated, rehearsalSandbox } = linux;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
@@ -240,30 +229,15 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       });
     },
   };
-  const hosts: Hosts = createHosts(context, agents, { ...host, release }, packages);
-  const fileServer = fileServerOn(context, delegated);
-  // The file server is given no secret.
-  const redact = async (activation: string, text: string): Promise<string> =>
-    isFileServer(activation) ? text : workload.redact(activation, text);
-  const routerFiles = {
-    stateFile: join(directories.state, 'router.json'),
-    logFile: join(directories.logs, 'router.log'),
-  };
-  const router = createRouterDriver({
-    fleet: id,
-    controlSocket: join(directories.runtime, 'router.sock'),
-    ...routerFiles,
-    onSpawn: (pid) => moveToScope(delegated, pid),
-    build: routerBuild(),
-    processOf: async (activation) => fileServer.processOf(activation) ?? workload.processOf(activation),
-    redact,
-    clock,
-    timers,
-    ids,
-  });
-  const routing = await router.ensure();
+  const routing = await traffic.router.start();
   if (!routing.ok) return routing;
-  const routes = await composeRoutes(context, router, redact);
+  const router: RouterDriver = traffic.router.driver;
+  const routes: RouteDispatch = {
+    ...traffic.routes,
+    stage: async (target, route, members) =>
+      traffic.routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
+  };
+  const hosts: Hosts = createHosts(context, agents, { ...host, release, route: routes }, packages);
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -299,15 +273,9 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     lease,
     backup,
     router,
-    routeFiles: routeFiles(routerFiles),
-    routeSettings: new RouteSettingsKeeper(context, routeFiles(routerFiles), router),
-    routes: {
-      ...routes,
-      stage: async (target, route, members) =>
-        routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
-    } satisfies FleetRoutes,
-    sites: composeSites(context, { server: fileServer, port: routes, digests }),
-    acme: createAcmeDriver(directories.state, timers),
+    routes,
+    routeSettings: new RouteSettingsKeeper(context, hosts),
+    acme: traffic.acme,
     link,
     bootstrap,
   };

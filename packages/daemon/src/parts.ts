@@ -50,9 +50,9 @@ import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
+import { allowChecks, fileServerChecks } from './routes/checks.ts';
 import { routeParts } from './routes/parts.ts';
 import { secretParts } from './secrets.ts';
-import { fileServerChecks } from './sites.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
@@ -241,7 +241,7 @@ export function apiParts(
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
       ...(await driverChecks(context, drivers.hosts.local.drivers.linux)),
       ...(await proxyChecks(context, drivers.routes)),
-      ...(await drivers.routes.allowChecks()),
+      ...(await allowChecks(drivers.hosts.local.drivers.traffic.routes.firewall())),
       ...(await certificates.doctor()),
       ...telemetry.doctor(),
     ],
@@ -319,7 +319,7 @@ async function doctorChecks(
     routing,
     observing,
     await doctor.attendant(),
-    ...(await fileServerChecks(drivers.sites.server)),
+    ...(await fileServerChecks(drivers.hosts.local.drivers.traffic.fileServer)),
     ...(await doctor.sandboxes({
       building: targetsWith(({ runner }) => Object.values(runner).some(({ kind }) => kind === 'bubblewrap')),
       stateful: targetsWith(({ state }) => state !== undefined),

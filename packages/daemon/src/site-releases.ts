@@ -22,9 +22,11 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
  */
 export function siteReleases(
   store: RecordReader,
-  drivers: Pick<Drivers, 'release' | 'sites'>,
+  drivers: Pick<Drivers, 'release' | 'hosts'>,
   lives: Pick<ReleasesApi, 'barred'>,
 ) {
+  const { site: port } = drivers.hosts.local.drivers.traffic;
+
   /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
     const { directory: id, release } = flip;
@@ -35,10 +37,10 @@ export function siteReleases(
     if (plan === null || served === null) {
       return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
     }
-    const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await drivers.sites.port.link(served));
+    const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await port.link(served));
     if (why !== null) return refused(why);
     const retained = await drivers.release.planAny({ target: record.target, retained: { plan, release } }, signal);
-    const checked = retained.ok ? await drivers.sites.port.check({ id, plan, release }, signal) : retained;
+    const checked = retained.ok ? await port.check({ id, plan, release }, signal) : retained;
     return checked.ok ? ok(plan) : checked;
   }
 
@@ -77,8 +79,7 @@ export function siteReleases(
       if (flip === undefined || before === null) return plan;
       const changes = [...planChanges(before, plan)];
       const site = { id: flip.directory, plan: before, release: flip.release };
-      const now =
-        before.site.carry === null ? null : await drivers.sites.port.check(site, new AbortController().signal);
+      const now = before.site.carry === null ? null : await port.check(site, new AbortController().signal);
       if (now?.ok === true && now.value.carry !== flip.carried) {
         changes.push({ setting: 'site file', before: flip.carried, after: now.value.carry });
       }

@@ -1,11 +1,10 @@
 import type { RoutePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
-import type { LinuxDrivers } from '@idunn/host';
+import { type LinuxDrivers, PROXIES } from '@idunn/host';
 import { catalogue } from '@idunn/kernel';
 import { compileRoute, fleetOn, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
-import { PROXIES } from './routes/proxies.ts';
 
 const MANAGERS: readonly ManagerContract['driver'][] = ['systemd', 'container', 'nomad'];
 
@@ -34,7 +33,11 @@ export function usesOf(
   const carrier = carrierFor(route);
   if (carrier !== 'router') {
     const driver = route.proxy?.driver ?? carrier;
-    uses.push({ driver, verb: 'carries', trial: () => PROXIES[carrier]?.trial(context, route) });
+    uses.push({
+      driver,
+      verb: 'carries',
+      trial: () => PROXIES[carrier].trial(context.fleet.last.fleet, context.machine.timers, route),
+    });
   }
   const trial = async () => (await import('@idunn/drivers/firewall')).tryFirewall(context.fleet.last.fleet.id);
   return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;

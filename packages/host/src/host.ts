@@ -5,17 +5,21 @@ import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
+import type { TrafficDrivers } from './routes/open-routes.ts';
+import type { CertificatePort, RouteSettingsPort } from './routes/port.ts';
 import type { Runtime } from './runtime/port.ts';
 import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 
 /** One machine, as the daemon sees it. On an agent's machine, every call may throw `MachineSilent`. */
-export interface Host extends Omit<MachinePorts, 'route'> {
+export interface Host extends MachinePorts {
   readonly logs: LogReader;
   readonly upkeep: HostUpkeep;
   /** Absent on Windows, and on an older agent. */
   readonly exec?: ExecPort;
   /** Absent on Windows and on an older agent, as are `restore` and `migration`. */
   readonly backups?: HostBackups;
+  readonly certificates?: CertificatePort;
+  readonly routeSettings?: RouteSettingsPort;
 }
 
 /** The host of the machine that this process runs on. */
@@ -57,5 +61,6 @@ export interface SharedDrivers {
   readonly channel: ChannelDriver;
   /** Holds the lease connection for programs that do not use the SDK. */
   readonly attendant: AttendantDriver;
+  readonly traffic: TrafficDrivers;
   readonly mover: () => Promise<ReleaseMover>;
 }

@@ -17,6 +17,7 @@ import type { LocalHost } from './host.ts';
 import { openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
 import { createReleases } from './release/release.ts';
+import { openRoutes } from './routes/open-routes.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
@@ -39,7 +40,9 @@ export async function openHost<R extends Runtime>(
     options: { ...workloadOptions(options), compiled: async (request) => tools?.compiled(request) ?? {} },
   });
   const { workload, linux } = runtime;
-  const { release, tools, facts, mover } = createReleases(options, runtime, digests);
+  const traffic = await openRoutes(options, runtime, digests);
+  const machineFacts = { ...runtime.machineFacts, barTo: traffic.router.barTo };
+  const { release, tools, facts, mover } = createReleases(options, { ...runtime, machineFacts }, digests);
   const { channel, attendant } = connectPrograms(workload, {
     audience: { fleet, machine },
     authorityKey: key.signingKey,
@@ -59,7 +62,7 @@ export async function openHost<R extends Runtime>(
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const { backups, restore, driver: backup } = openBackups(options, lease);
-  const drivers = { ...runtime, lease, backup, digests, channel, attendant, mover };
+  const drivers = { ...runtime, lease, backup, digests, channel, attendant, traffic, mover };
   return {
     ...programPorts(drivers),
     release,
@@ -70,6 +73,10 @@ export async function openHost<R extends Runtime>(
     upkeep: createUpkeep(options, drivers),
     ...(linux && { exec: { start: (...asked) => linux.workload.startExec(...asked) } }),
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
+    route: traffic.routes,
+    site: traffic.site,
+    certificates: traffic.certificates,
+    routeSettings: traffic.settings,
     facts,
     doctor: createDoctor(attendant, linux),
     attendant,
@@ -85,6 +92,7 @@ export async function openHost<R extends Runtime>(
     drivers,
     beginAttending: () => attending.begin(),
     async close() {
+      traffic.close();
       channel.closeAll();
       attendant.letGo();
       await backup.close();

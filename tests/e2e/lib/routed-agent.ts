@@ -7,17 +7,28 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { removeFleetGroups } from '@idunn/drivers';
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
-import { type Fleet, makeFleet } from './fleet.ts';
+import { type Fleet, IDUNN, makeFleet } from './fleet.ts';
 import { until } from './until.ts';
 
 export const NODE = realpathSync(join(import.meta.dirname, '../../../node_modules/.bin/node'));
 
-/** A fleet, and the agent of its machine `raven`, which runs from the folder that `idunn machine agent` writes. */
-export async function makeFleetWithAgent(t: TestContext) {
+/**
+ * A fleet, and the agent of its machine `raven`, which runs from the folder that `idunn machine agent` writes.
+ * `within`: words that run the daemon and the agent in a network namespace.
+ */
+export async function makeFleetWithAgent(t: TestContext, within: readonly string[] = []) {
   let endAgentFirst = async (): Promise<void> => undefined;
   t.after(() => endAgentFirst());
   const fleet: Fleet = await makeFleet(t);
   const [folder, home] = [join(fleet.work, 'agent'), join(fleet.work, 'raven')];
+  if (within.length > 0) {
+    fleet.command = join(fleet.work, 'inside.mjs');
+    const words = JSON.stringify(['env', ...within, process.execPath, IDUNN]);
+    await writeFile(
+      fleet.command,
+      `process.execve('/usr/bin/env', [...${words}, ...process.argv.slice(2)], process.env);`,
+    );
+  }
   let agent: ChildProcess | null = null;
   let said = '';
 
@@ -74,11 +85,11 @@ export async function makeFleetWithAgent(t: TestContext) {
       const { url, code } = JSON.parse(await succeeds('machine', 'add', 'raven', '--json'));
       await succeeds('machine', 'agent', folder);
       await this.grant([], []);
-      execFileSync(NODE, [folder, 'join', url, '--code', code]);
+      execFileSync('env', [...within, NODE, folder, 'join', url, '--code', code]);
       return daemon;
     },
     /** `before`: words that run the agent elsewhere, such as in a network namespace. */
-    async start(before: readonly string[] = []): Promise<void> {
+    async start(before: readonly string[] = within): Promise<void> {
       const [program, ...words] = [...before, NODE, folder, 'run'];
       const from = said.length;
       agent = spawn(program, words);

@@ -1,4 +1,6 @@
-import type { AcmeDriver, IssuedCertificate, NameRecord, OrderFailure, OrderFault } from '@idunn/drivers';
+import { MachineSilent } from '@idunn/authority';
+import type { IssuedCertificate, NameRecord, OrderFailure, OrderFault } from '@idunn/drivers';
+import type { CertificatePort } from '@idunn/host';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { AcmeAuthority, RouteContract } from '@idunn/release';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
@@ -8,17 +10,18 @@ const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
 export interface KeeperDeps {
-  readonly acme: AcmeDriver;
+  /** Each call throws `MachineSilent` while the machine is away. */
+  readonly acme: Pick<CertificatePort, 'read' | 'order' | 'noteFailure'> & { close?(): void };
   /** As fleet.toml was read last. */
   readonly authority: () => AcmeAuthority | null;
   /** The route of a target's admitted release. */
   readonly routeOf: (target: string) => Promise<RouteContract | null>;
-  /** Has the router read the files again; whether it did. */
+  /** Makes the router read the files again, and answers whether it did. */
   readonly reload: () => Promise<boolean>;
   /** Why a target's certificates are not obtained; `null`: they are. */
   readonly report: (target: string, detail: string | null) => void;
   /** Says where a route is reached, for somebody whose name leads elsewhere. */
-  readonly whereIs: (route: RouteContract) => string;
+  readonly whereIs: (route: RouteContract) => string | Promise<string>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
@@ -33,7 +36,7 @@ export interface KeptName extends OrderSchedule {
   readonly isOrdering: boolean;
 }
 
-/** Keeps a certificate for each name that an admitted route asks for, with one order at a time. */
+/** Keeps a certificate for each name that an admitted route of one machine asks for, with one order at a time. */
 export class CertificateKeeper {
   readonly #deps: KeeperDeps;
   readonly #routes = new Map<string, RouteContract>();
@@ -68,14 +71,14 @@ export class CertificateKeeper {
     this.#stopped = true;
     this.#cancelTimer?.();
     await this.#turn;
-    this.#deps.acme.close();
+    this.#deps.acme.close?.();
     await this.#order?.ended;
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch((fault: unknown) => {
-      this.#deps.log(`the certificates could not be looked at: ${String(fault)}`);
+      if (!(fault instanceof MachineSilent)) this.#deps.log(`the certificates could not be read: ${String(fault)}`);
       this.#lookIn(AFTER_FAULT_MS);
     });
     return done;
@@ -157,6 +160,7 @@ export class CertificateKeeper {
 
   /** It may be a good certificate, so nothing is ordered (I10). The other names go on. */
   #unreadable(fault: unknown): NameRecord {
+    if (fault instanceof MachineSilent) throw fault;
     const atMs = this.#deps.clock.wallMs();
     const directory = this.#deps.authority()?.directory ?? '';
     const reason = `Its files cannot be read: ${fault instanceof Error ? fault.message : String(fault)}.`;
@@ -170,12 +174,13 @@ export class CertificateKeeper {
     const asked = authority();
     this.#asked.delete(name);
     const answer = asked === null ? Promise.resolve(NO_AUTHORITY) : acme.order({ authority: asked, name, challenges });
-    const ended = answer.then((said) =>
+    const ended = answer.catch(faultOfCall).then((said) =>
       // In turn, so that no look sees the files of before and no order.
       this.#inTurn(async () => {
         this.#order = null;
         if (said.kind === 'fault') await this.#failed(kept, said, asked?.directory ?? '');
         if (said.kind === 'issued') this.#issued(name);
+        if (said.kind === 'silent') this.#mustReload = true;
         this.#lookSoon();
       }),
     );
@@ -191,7 +196,7 @@ export class CertificateKeeper {
   async #failed({ name, route, failure: before }: KeptName, fault: OrderFault, directory: string): Promise<void> {
     const { acme, clock, whereIs, log } = this.#deps;
     const { code, notBeforeMs } = fault;
-    const reason = code === 'certificate-name-unproven' ? `${fault.reason} ${whereIs(route)}` : fault.reason;
+    const reason = code === 'certificate-name-unproven' ? `${fault.reason} ${await whereIs(route)}` : fault.reason;
     const failure = { code, reason, notBeforeMs, directory, atMs: clock.wallMs(), count: (before?.count ?? 0) + 1 };
     log(`the order for ${name} failed: ${reason}`);
     await acme.noteFailure(name, failure).then(
@@ -199,6 +204,13 @@ export class CertificateKeeper {
       () => this.#unwritten.set(name, failure),
     );
   }
+}
+
+/** An order on a silent machine may go on there. The next reading shows how it ended. */
+function faultOfCall(fault: unknown) {
+  if (fault instanceof MachineSilent) return { kind: 'silent' } as const;
+  const reason = fault instanceof Error ? fault.message : String(fault);
+  return { kind: 'fault', code: 'certificate-refused', reason, notBeforeMs: null } as const;
 }
 
 const NO_AUTHORITY = {

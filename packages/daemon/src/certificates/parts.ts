@@ -1,14 +1,13 @@
-import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
-import { type RouteContract, refusedFaults } from '@idunn/release';
+import { refusedFaults } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { listRecords } from '../records.ts';
-import { admittedDossier } from '../verify/dossier.ts';
-import { CertificateKeeper, incidentText, type KeptName } from './keeper.ts';
+import { incidentText, type KeptName } from './keeper.ts';
+import { certificateKeepers } from './keepers.ts';
 
 export interface CertificateParts {
   list(target: string | undefined): Promise<CertificateList>;
@@ -26,21 +25,12 @@ export interface CertificateService extends CertificateParts {
 
 /** The certificates that a fleet obtains by ACME. */
 export function composeCertificates(
-  { fleet, machine, store, log }: DaemonContext,
-  { acme, router, sites }: Drivers,
+  context: DaemonContext,
+  { acme, hosts }: Drivers,
   engine: EngineApi,
 ): CertificateService {
-  const keeper = new CertificateKeeper({
-    acme,
-    authority: () => fleet.last.fleet.acme ?? null,
-    routeOf: async (target) => (await admittedDossier(store, target))?.plan.route ?? sites.routes.routeOf(target),
-    reload: async () => (await router.reloadCertificates()).ok,
-    report: (target, detail) => engine.reportCertificates(target, detail),
-    whereIs,
-    clock: machine.clock,
-    timers: machine.timers,
-    log: (text) => log.info({ part: 'certificates' }, text),
-  });
+  const { fleet, machine, store } = context;
+  const keeper = certificateKeepers(context, hosts, engine);
   return {
     async start() {
       // A fleet without ACME does not pay for reading every plan.
@@ -122,23 +112,4 @@ function checkOf(kept: KeptName): DoctorCheck {
   }
   const detail = `${name} until ${isoOf(certificate.expiresAtMs)}; it is renewed at ${isoOf(kept.atMs)}`;
   return { check, verdict: 'good', detail, remedy: null };
-}
-
-const ADDRESSES_SHOWN = 6;
-
-function whereIs({ listen, redirect }: RouteContract): string {
-  const places = [listen, ...(redirect === null ? [] : [redirect])].map(({ host, port }) => `${host}:${port}`);
-  const own = ownAddresses().slice(0, ADDRESSES_SHOWN);
-  const machine = own.length === 0 ? '' : `; this machine has ${own.join(', ')}`;
-  return `The route listens on ${places.join(' and ')}${machine}.`;
-}
-
-/** None under a service manager that forbids netlink sockets. */
-function ownAddresses(): readonly string[] {
-  try {
-    const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-    return all.filter(({ internal, address }) => !internal && !address.startsWith('fe80:')).map((one) => one.address);
-  } catch {
-    return [];
-  }
 }

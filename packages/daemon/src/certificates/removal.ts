@@ -1,15 +1,19 @@
-import type { AcmeDriver } from '@idunn/drivers';
+import type { CertificatePort } from '@idunn/host';
 import { listRecords, type RecordReader } from '../records.ts';
 
-/** Deletes the certificates that no recorded plan of another target asks for. */
+/** Deletes a machine's certificates that no recorded plan of another target there asks for. */
 export async function removeCertificates(
   store: RecordReader,
-  acme: Pick<AcmeDriver, 'names' | 'remove'>,
+  acme: Pick<CertificatePort, 'names' | 'remove'> | undefined,
   target: string,
+  machine: string,
 ): Promise<void> {
+  if (acme === undefined) return;
   const stored = await acme.names();
   const routes = (await listRecords(store, 'plan', null)).flatMap(({ plan }) =>
-    plan.route?.tls?.acme === true ? [{ isOwn: plan.target === target, names: plan.route.names }] : [],
+    plan.machine === machine && plan.route?.tls?.acme === true
+      ? [{ isOwn: plan.target === target, names: plan.route.names }]
+      : [],
   );
   const kept = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
   // Its own names too: a first order may be under way that has stored nothing yet.

@@ -1,5 +1,13 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
+import {
+  createHub,
+  type MachineHub,
+  type RemotePorts,
+  remotePorts,
+  unreadBy,
+  unreadForRoute,
+  type Welcome,
+} from '@idunn/machine';
 import { type OtherMachine, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
@@ -95,7 +103,7 @@ export class RunningHub {
       installed: (digest) => release.installed(digest),
       accepts: async (plan) => {
         const { version = 'unknown', reads = [] } = this.hub.caller(name).greeting() ?? {};
-        const unread = unreadBy(reads).join(', ');
+        const unread = [...unreadBy(reads), ...unreadForRoute(plan, reads)].join(', ');
         if (unread !== '')
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));
         // The agent checks that it can read every secret.

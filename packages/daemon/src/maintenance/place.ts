@@ -1,9 +1,10 @@
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 import { chmod, cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ROUTED_SITES } from '@idunn/host';
 import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { RECORDS, ROUTED_SITES } from '../context.ts';
+import { RECORDS } from '../context.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
 import { namesIn } from './context.ts';
 

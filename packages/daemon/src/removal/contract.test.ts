@@ -52,11 +52,11 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   await writeFile(join(logs, 'act-old.log'), 'its last words');
   const workload = { retire: () => assert.fail('no activation waits to be retired') };
   const runner = { endAll: () => assert.fail('no build was left') };
-  const acme = { names: async () => [], remove: async () => undefined };
-  const drivers = { lease, workload, runner } as unknown as Parameters<typeof createUpkeep>[1];
+  const traffic = { router: { files: { accessFiles: () => [] } }, settings: { apply: async () => ({ ok: true }) } };
+  const drivers = { lease, workload, runner, traffic } as unknown as Parameters<typeof createUpkeep>[1];
   const upkeep = createUpkeep({ ...context, key: context.authority, clock: edges.clock }, drivers);
   return {
-    removal: createRemoval(context, { acme, hosts: { on: () => ({ lease, upkeep }) }, packages: packagesOn(context) }),
+    removal: createRemoval(context, { hosts: { on: () => ({ lease, upkeep }) }, packages: packagesOn(context) }),
     lease,
     plan,
     hasFiles: () => existsSync(logs),

@@ -44,12 +44,12 @@ export async function stopObserver(context: DaemonContext, engine: EngineApi, by
 }
 
 /** Asks the helpers to exit, and answers their process ids. None is started again. */
-export async function stopHelpers({ hosts, router, sites }: Drivers): Promise<Outcome<Record<string, number>>> {
+export async function stopHelpers({ hosts, router }: Drivers): Promise<Outcome<Record<string, number>>> {
   const routing = await router.look();
   if (!routing.ok) return routing;
   const attending = await hosts.local.teardown.stopAttendant();
   if (!attending.ok) return attending;
-  const serving = await sites.server.stop();
+  const serving = await hosts.local.drivers.traffic.fileServer.stop();
   if (!serving.ok) return serving;
   const stopped = await router.stop();
   if (!stopped.ok) return stopped;

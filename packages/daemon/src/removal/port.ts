@@ -14,8 +14,6 @@ import { hostUnlessRemoved, type StateDrivers, whyNotDeletable } from './state.t
 
 interface RemovalDrivers extends StateDrivers {
   readonly packages: { readonly store: Pick<Drivers['packages']['store'], 'goneElsewhere'> };
-  readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
-  readonly routeFiles?: Drivers['routeFiles'];
   readonly routeSettings?: Pick<Drivers['routeSettings'], 'forget'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
 }
@@ -46,9 +44,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await removeOnHosts(context, drivers, target);
       for (const kind of ['freeze', 'hold'] as const) await removeTree(stopFile(directories.state, kind, target));
       drivers.subjects?.forget(target);
-      for (const path of drivers.routeFiles?.accessFiles(target) ?? []) await removeTree(path);
       await drivers.routeSettings?.forget(target);
-      await removeCertificates(store, drivers.acme, target);
       await removeTree(join(directories.state, 'pushes', target));
       await context.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {
@@ -76,7 +72,9 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
     );
     const withDynamicUsers = launches.find(hasDynamicUser);
     const files = { activations, ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
-    const removing = host.upkeep.removeFiles(target, files);
+    const removing = removeCertificates(store, host.certificates, target, name).then(() =>
+      host.upkeep.removeFiles(target, files),
+    );
     if (name === last || name === machine.name) throwIfRefused(await removing);
     else {
       const removed = await removing.catch(asRefused);

@@ -1,11 +1,12 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import { placesOfDrivers, type RouteContract, refusedCell } from '@idunn/release';
+import { placesOfDrivers, type RouteContract, refusedCell, type TargetPlace } from '@idunn/release';
 
 /** Why a route has no maintenance, or no access log; `null`: it has. */
 export function whyUnsupported(
   target: string,
   route: RouteContract | null,
   feature: 'maintenance' | 'access log',
+  machine: readonly TargetPlace[],
 ): Refusal | null {
   const not = (why: string, remedy: string): Refusal =>
     refusal('route-feature-unsupported', `${target} has no ${feature}: ${why}.`, { remedy });
@@ -15,8 +16,9 @@ export function whyUnsupported(
   if (route.protocol === 'tcp') return not('its route carries TCP, which has no requests', otherwise);
   // In a region the router stands behind HAProxy, so the proxy's own limits do not apply.
   const places = route.inRegion === true ? (['region'] as const) : placesOfDrivers(route.proxy?.driver);
-  const cell = refusedCell(feature === 'maintenance' ? feature : 'access-log', places);
+  const cell = refusedCell(feature === 'maintenance' ? feature : 'access-log', [...places, ...machine]);
   if (cell === null) return null;
+  if (machine.includes(cell.place)) return not('it is on another machine', `${cell.wayOut} ${otherwise}`);
   const why = cell.place === 'region' ? 'it is a service of a region' : `${route.proxy?.driver} carries its route`;
   return not(why, `${cell.wayOut} ${otherwise}`);
 }

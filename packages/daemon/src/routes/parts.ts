@@ -5,15 +5,15 @@ import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { redactOn } from '../machines/redact.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import { whyUnsupported } from './features.ts';
 
 export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Drivers): RouteParts {
-  const { routeSettings: keeper, routeFiles: files } = drivers;
+  const keeper = drivers.routeSettings;
+  const { files } = drivers.hosts.local.drivers.traffic.router;
   return {
     maintenanceOf: (target) => keeper.maintenanceOf(target),
     setMaintenance: (...asked) => keeper.setMaintenance(...asked),
     async accessLog(target, choice, signal) {
-      const why = whyUnsupported(target, await keeper.routeOf(target), 'access log');
+      const why = await keeper.whyUnsupported(target, 'access log');
       if (why !== null) return refused(why);
       if (fleet.last.fleet.bindings.get(target)?.binding.route?.access_log === false) {
         const remedy = `Take the line out, and run idunn up ${target}.`;

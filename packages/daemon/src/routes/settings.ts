@@ -1,79 +1,60 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
+import { posix } from 'node:path';
 import { askedEntry, lastServed, type Requester } from '@idunn/authority';
 import type { RouteMaintenance } from '@idunn/client';
-import type { RouteFiles, RouterDriver, RouteSettings } from '@idunn/drivers';
-import { digestBytes, type Outcome, ok, refused, StoreFault } from '@idunn/kernel';
-import { compileRoute, createLanes, errorPagesIn, type RouteContract, releaseDirectory } from '@idunn/release';
+import type { WantedRouteSettings } from '@idunn/host';
+import { type Outcome, ok, type Refusal, refused, StoreFault } from '@idunn/kernel';
+import { compileRoute, createLanes, errorPagesIn, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
+import type { Hosts } from '../machines/hosts.ts';
+import { asRefused, notAttached, placesOfMachine } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { whyUnsupported } from './features.ts';
 
-type Maintenance = RouteSettings['maintenance'];
+type Maintenance = WantedRouteSettings['maintenance'];
 
 const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /**
- * Keeps the file from which the router takes a target's maintenance, error pages and access log. The file is the only
- * record of maintenance, so the router holds it without a daemon. The rest follows the release and the binding.
+ * Decides each target's maintenance, error pages and access log, and gives them to its machine. The settings file on
+ * the daemon's machine is the only record of maintenance, also for a target elsewhere. The rest follows the release
+ * and the binding.
  */
 export class RouteSettingsKeeper {
   readonly #context: DaemonContext;
-  readonly #files: RouteFiles;
-  readonly #router: Pick<RouterDriver, 'reloadSettings' | 'subscribe'>;
+  readonly #hosts: Hosts;
   readonly #inTurn = createLanes();
-  readonly #settings = new Map<string, RouteSettings>();
+  /** Targets whose machine did not take their settings. */
+  readonly #missed = new Set<string>();
 
-  constructor(context: DaemonContext, files: RouteFiles, router: Pick<RouterDriver, 'reloadSettings' | 'subscribe'>) {
+  constructor(context: DaemonContext, hosts: Hosts) {
     this.#context = context;
-    this.#files = files;
-    this.#router = router;
-    for (const target of files.targets()) {
-      try {
-        const settings = files.read(target);
-        if (settings !== null) this.#settings.set(target, settings);
-      } catch (err) {
-        context.log.warn({ err, target }, 'the settings of a route cannot be read');
-      }
-    }
-    // A file may have changed while the router could not be told, also under the last daemon.
-    void router.reloadSettings(null);
-    router.subscribe((event) => {
-      if (event.kind === 'link' && event.state === 'up') void router.reloadSettings(null);
-    });
+    this.#hosts = hosts;
   }
 
   maintenanceOf(target: string): Maintenance {
-    return this.#settings.get(target)?.maintenance;
+    return this.#stored(target)?.maintenance;
   }
 
-  /** The route that serves or served last, else the one that the binding asks for. */
-  async routeOf(target: string): Promise<RouteContract | null> {
-    const { store, fleet } = this.#context;
-    const built = await builtLast(store, target);
-    const bound = fleet.last.fleet.bindings.get(target);
-    return built === null ? (bound === undefined ? null : compileRoute(bound, undefined)) : built.plan.route;
+  async whyUnsupported(target: string, feature: 'maintenance' | 'access log'): Promise<Refusal | null> {
+    const { route, machine } = await this.#placeOf(target);
+    return whyUnsupported(target, route, feature, placesOfMachine(this.#context, machine));
   }
 
   setMaintenance(target: string, on: boolean, by: Requester): Promise<Outcome<RouteMaintenance>> {
     return this.#inTurn(target, async () => {
-      const why = on ? whyUnsupported(target, await this.routeOf(target), 'maintenance') : null;
+      const why = on ? await this.whyUnsupported(target, 'maintenance') : null;
       if (why !== null) return refused(why);
-      const before = this.#settings.get(target);
-      const changed = on !== (before?.maintenance !== undefined);
+      const before = this.maintenanceOf(target);
+      const changed = on !== (before !== undefined);
       const since = new Date(this.#context.machine.clock.wallMs()).toISOString();
       const asked = { since, actor: by.actor, ...(by.reason !== undefined && { reason: by.reason }) };
-      const maintenance = on ? (before?.maintenance ?? asked) : undefined;
-      const kept = await this.#keep(target, { ...before, maintenance });
-      if (!kept.ok) return kept;
-      const told = await this.#router.reloadSettings(target);
-      if (!told.ok) {
+      const maintenance = on ? (before ?? asked) : undefined;
+      const applied = await this.#apply(target, maintenance);
+      if (!applied.ok) {
         // The status must not claim what the router may not do.
-        await this.#keep(target, { ...before });
-        void this.#router.reloadSettings(target);
-        return told;
+        await this.#apply(target, before);
+        return applied;
       }
       if (changed) await this.#record(target, on, by);
       return ok({ schema: 'idunn.route-maintenance/v1', target, maintenance: maintenance ?? null, changed });
@@ -83,66 +64,79 @@ export class RouteSettingsKeeper {
   /** Follows the release that serves, and the binding. It never throws. */
   follow(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
-      const before = this.#settings.get(target);
-      const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
-      // A typing mistake in the binding must not turn the log on.
-      const isLogged = bound === undefined ? before?.accessLog !== false : bound.route?.access_log !== false;
-      const why = before?.maintenance ? whyUnsupported(target, await this.routeOf(target), 'maintenance') : null;
-      const kept = await this.#keep(target, {
-        maintenance: why === null ? before?.maintenance : undefined,
-        pages: await this.#pagesOf(target),
-        accessLog: isLogged ? undefined : false,
-      });
-      if (!kept.ok) throw new Error(kept.refusal.reason);
-      if (why !== null) await this.#record(target, false, { ...IDUNN, reason: why.reason });
-      if (kept.value === 'changed') await this.#router.reloadSettings(target);
+      const before = this.maintenanceOf(target);
+      const why = before === undefined ? null : await this.whyUnsupported(target, 'maintenance');
+      const applied = await this.#apply(target, why === null ? before : undefined);
+      if (why !== null && this.maintenanceOf(target) === undefined) {
+        await this.#record(target, false, { ...IDUNN, reason: why.reason });
+      }
+      if (!applied.ok && applied.refusal.code !== 'agent-silent') throw new Error(applied.refusal.reason);
     }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
   }
 
-  /** For a target that is removed. */
+  /** Call it when a machine may be back. */
+  sendMissed(): void {
+    for (const target of this.#missed) void this.follow(target);
+  }
+
+  /** For a target that is removed. Another machine deletes its copy with the target's files. */
   forget(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
-      const kept = await this.#keep(target, {});
-      if (!kept.ok) throw new Error(kept.refusal.reason);
-      if (kept.value === 'changed') await this.#router.reloadSettings(target);
+      this.#missed.delete(target);
+      const applied = await this.#hosts.local.drivers.traffic.settings.apply(target, {});
+      if (!applied.ok) throw new Error(applied.refusal.reason);
     });
   }
 
-  async #keep(
-    target: string,
-    { maintenance, pages, accessLog }: { readonly [Name in keyof RouteSettings]?: RouteSettings[Name] | undefined },
-  ): Promise<Outcome<'changed' | 'unchanged'>> {
-    const set = {
+  #stored(target: string) {
+    return this.#hosts.local.drivers.traffic.settings.stored(target);
+  }
+
+  /** The route that serves or served last, else the one that the binding asks for. */
+  async #placeOf(target: string): Promise<{ readonly route: RouteContract | null; readonly machine: string }> {
+    const { store, fleet, machine } = this.#context;
+    const built = await builtLast(store, target);
+    const bound = fleet.last.fleet.bindings.get(target);
+    if (built !== null) return built.plan;
+    return { route: bound ? compileRoute(bound, undefined) : null, machine: bound?.binding.node ?? machine.name };
+  }
+
+  async #apply(target: string, maintenance: Maintenance): Promise<Outcome<'applied'>> {
+    const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
+    // A typing mistake in the binding must not turn the log on.
+    const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
+    const [{ route, machine }, pages] = await Promise.all([this.#placeOf(target), this.#pagesOf(target)]);
+    const wanted = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),
-      ...(accessLog === false && { accessLog }),
+      ...(!isLogged && { accessLog: false as const }),
     };
-    const next: RouteSettings | null =
-      Object.keys(set).length === 0 ? null : { schema: 'idunn.route-settings/v1', ...set };
-    if (isDeepStrictEqual(next, this.#settings.get(target) ?? null)) return ok('unchanged');
-    const written = await this.#files.write(target, next);
-    if (!written.ok) return written;
-    if (next === null) this.#settings.delete(target);
-    else this.#settings.set(target, next);
-    return ok('changed');
+    this.#missed.delete(target);
+    for (const host of new Set([this.#hosts.local, ...(route === null ? [] : [this.#hosts.on(machine)])])) {
+      const applied = await host.routeSettings?.apply(target, wanted).catch(asRefused);
+      if (applied?.ok === true) continue;
+      // An agent has this port only once it has greeted this daemon.
+      this.#missed.add(target);
+      return applied ?? refused(notAttached(machine));
+    }
+    return ok('applied');
   }
 
   /** A target that is down keeps the pages of the release that served last. */
-  async #pagesOf(target: string): Promise<RouteSettings['pages']> {
-    const { store, directories } = this.#context;
+  async #pagesOf(target: string): Promise<WantedRouteSettings['pages']> {
+    const { store } = this.#context;
     const record = await readRecord(store, 'target', target);
     const served = record === null ? null : lastServed(record);
     const plan = served === null ? null : await readServicePlan(store, served.plan);
     if (served === null || plan?.errorPages === undefined) return undefined;
+    const { artifact } = plan.errorPages;
     const sealed = await readRecord(store, 'incarnation', served.incarnation);
-    const artifact = join(releaseDirectory(directories.releases, served.release), plan.errorPages.artifact);
-    const pages: Record<string, string> = {};
-    for (const [name, { path, digest }] of errorPagesIn(plan, sealed?.release.artifacts ?? [])) {
-      const bytes = await readFile(join(artifact, path)).catch(() => null);
-      // I2: a page that is not as it was sealed is not served.
-      if (bytes !== null && digestBytes(bytes) === digest) pages[name] = bytes.toString('base64');
-    }
-    return pages;
+    return errorPagesIn(plan, sealed?.release.artifacts ?? []).map(([name, { path, digest }]) => ({
+      name,
+      release: served.release,
+      path: posix.join(artifact, path),
+      digest,
+    }));
   }
 
   async #record(target: string, on: boolean, by: Requester): Promise<void> {

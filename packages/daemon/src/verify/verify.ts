@@ -21,7 +21,7 @@ const LIMIT_MS = 10 * 60_000;
 export interface VerifierParts {
   readonly store: RecordReader;
   readonly engine: Pick<EngineApi, 'target'>;
-  readonly drivers: Pick<Drivers, 'hosts' | 'source' | 'sites'>;
+  readonly drivers: Pick<Drivers, 'hosts' | 'source'>;
   readonly machines: Pick<MachineRecords, 'entry'>;
   readonly releases: string;
   readonly timers: Timers;
@@ -152,7 +152,7 @@ async function verifySite(
   const found = await Promise.all([
     source ? sourceChecks(plan, drivers.source, signal) : [],
     auditInThread({ directory: releaseDirectory(releases, release), release, plan, keys, sealedAtMs }, signal),
-    siteChecks(drivers.sites.port, { flip, plan, view }, signal),
+    siteChecks(drivers.hosts.local.drivers.traffic.site, { flip, plan, view }, signal),
   ]);
   const checks = found.flat();
   const about = { target, incarnation: `${target}@${release}`, release, revision };

@@ -25,10 +25,10 @@ export async function removeTargetBuilds(
 
 export function createUpkeep(
   options: UpkeepOptions,
-  drivers: Pick<Runtime & SharedDrivers, 'workload' | 'attendant' | 'lease' | 'runner' | 'linux'>,
+  drivers: Pick<Runtime & SharedDrivers, 'workload' | 'attendant' | 'lease' | 'runner' | 'linux' | 'traffic'>,
 ): HostUpkeep {
   const { directories, key, keyring } = options;
-  const { workload, attendant, lease, linux } = drivers;
+  const { workload, attendant, lease, linux, traffic } = drivers;
   return {
     redact: (_target, activation, text) => workload.redact(activation, text),
     async attended(target) {
@@ -73,7 +73,10 @@ export function createUpkeep(
       await removeTargetBuilds(options, drivers, target, files);
       await removeTree(grantFile(join(directories.state, 'migrations'), target));
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
-      for (const path of [join(directories.logs, target), ...caches]) await removeTree(path);
+      const logs = [join(directories.logs, target), ...traffic.router.files.accessFiles(target)];
+      for (const path of [...logs, ...caches]) await removeTree(path);
+      const reset = await traffic.settings.apply(target, {});
+      if (!reset.ok) return reset;
       await keyring.remove(target);
       return ok('erased');
     },

@@ -28,7 +28,7 @@ export const machinesErrors = entries({
     ...USER_FINAL,
   },
   'route-on-machine': {
-    reason: 'A target on another machine has a route, and routes stay with the daemon.',
+    reason: 'A target has a route, and its machine runs Windows, where the agent has no router.',
     remedy:
       'Take [route] out of the binding and routed out of the recipe. Name where the program listens in [endpoint].',
     ...USER_FINAL,

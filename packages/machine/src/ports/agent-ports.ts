@@ -7,7 +7,7 @@ import type {
   RoutePort,
   WorkloadPort,
 } from '@idunn/authority';
-import type { ExecPort, HostBackups } from '@idunn/host';
+import type { CertificatePort, ExecPort, HostBackups, RouteSettingsPort } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { SecretsPort } from './secret-calls.ts';
@@ -33,6 +33,8 @@ export interface AgentPorts {
   readonly jobs?: JobPort;
   /** An agent on Windows has none. */
   readonly route?: RoutePort;
+  readonly routeSettings?: RouteSettingsPort;
+  readonly certificates?: CertificatePort;
   readonly backups?: HostBackups;
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;

@@ -1,10 +1,12 @@
 import { refusalSchema } from '@idunn/authority';
+import type { Plan } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
+import { certificates } from './certificate-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
 import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
-import { type CarriedRoute, route } from './route-calls.ts';
+import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
 import { backups, migration, restore } from './state-calls.ts';
@@ -45,6 +47,8 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   lease,
   jobs,
   route,
+  routeSettings,
+  certificates,
   backups,
   migration,
   restore,
@@ -81,7 +85,16 @@ export const replySchema = z.union([
 const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
 /** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
-export const OPTIONAL_PORTS = ['exec', 'jobs', 'backups', 'migration', 'restore', 'secrets'] as const;
+export const OPTIONAL_PORTS = [
+  'exec',
+  'jobs',
+  'routeSettings',
+  'certificates',
+  'backups',
+  'migration',
+  'restore',
+  'secrets',
+] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */
 export function unreadBy(reads: readonly string[]): readonly string[] {
@@ -90,6 +103,10 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   );
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
+
+/** An older agent reads a plan with a route, but has no router. The calls for its traffic came in one release. */
+export const unreadForRoute = ({ route }: Plan, reads: readonly string[]): readonly string[] =>
+  route === null || reads.includes('route.stage') ? [] : ['route.stage'];
 
 /** Builds `Greeting.reads`: the supported schemas, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {

@@ -1,7 +1,8 @@
-import type { RoutePort } from '@idunn/authority';
+import { digestSchema as digest, type RoutePort } from '@idunn/authority';
+import type { RouteSettingsPort } from '@idunn/host';
 import type { IncarnationKey } from '@idunn/readiness';
 import { z } from 'zod';
-import type { CallRows } from './row.ts';
+import { type CallRows, ofTarget } from './row.ts';
 import { count, done, evidence, list, name, object, outcome, routeContract, text, typed } from './words.ts';
 
 /** An agent's routes are its router's, which has every capability. */
@@ -108,4 +109,15 @@ export const route: CallRows<CarriedRoute> = {
   shun: { args: z.tuple([text, list(name)]), answer: done('shunned'), about, optional: true },
   share: { args: z.tuple([text, shareOrder.nullable()]), answer: done('shared'), about, optional: true },
   tally: { args: z.tuple([text]), answer: evidence(tally), about, optional: true },
+};
+
+const inRelease = text.refine((path) => !path.split('/').includes('..'));
+const wanted = object({
+  maintenance: maybe(object({ since: text, actor: text, reason: maybe(text) })),
+  accessLog: maybe(z.literal(false)),
+  pages: maybe(list(object({ name, release: digest, path: inRelease, digest }))),
+});
+
+export const routeSettings: CallRows<RouteSettingsPort> = {
+  apply: { args: z.tuple([name, wanted]), answer: done('applied'), about: ofTarget },
 };

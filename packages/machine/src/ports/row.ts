@@ -10,6 +10,8 @@ export interface CallSubject {
   readonly health?: HealthContract;
   readonly state?: StateContract | null;
   readonly route?: RouteContract;
+  /** Other files and directories that the call uses. */
+  readonly paths?: readonly string[];
   /** Backup files and directories that the call reads or writes. */
   readonly backups?: readonly (string | undefined)[];
 }

@@ -63,7 +63,9 @@ export function stubOf<Port extends keyof CarriedPorts>(
     if (row.port !== port) continue;
     const value = (...given: unknown[]) => ask(method, row, given);
     const get = () => (caller.greeting()?.reads.includes(method) === true ? value : undefined);
-    Object.defineProperty(stub, row.name, { enumerable: true, ...(row.optional ? { get } : { value }) });
+    // Configurable, so that the proxy of a replica may wrap the method.
+    const member = row.optional ? { get } : { value };
+    Object.defineProperty(stub, row.name, { enumerable: true, configurable: true, ...member });
   }
   return stub as CarriedPorts[Port];
 }

@@ -11,7 +11,6 @@ const START_SCRIPT = 'Run the command in the start script, before the server.';
 const OWN_TARGET = 'Deploy the program as a target of its own.';
 const NO_COMPILE = 'Take compile = true out of the binding; the program then runs the sealed files.';
 const FROM_ORIGIN = 'Let the machine build the commit from an origin, or deploy an OCI package.';
-const OWN_PROXY = 'Give the target an [endpoint] with one port, and put a proxy of that machine in front of it.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
 const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 'package', 'signer'];
@@ -47,13 +46,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   },
   agent: {
     // Traffic
-    route: OWN_PROXY,
-    acme: OWN_MACHINE,
-    firewall: OWN_MACHINE,
-    rollout: OWN_MACHINE,
-    replicas: OWN_MACHINE,
     static: OWN_MACHINE,
-    maintenance: OWN_MACHINE,
     'access-log': OWN_MACHINE,
     haproxy: OWN_MACHINE,
     nginx: OWN_MACHINE,

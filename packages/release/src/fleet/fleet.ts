@@ -161,21 +161,22 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
     return false;
   };
   for (const binding of bindings) {
-    const { target, route } = binding.binding;
+    const { target, node, route } = binding.binding;
     if (!claim(binding, ['target'], `target ${target}`, `target "${target}" is bound twice`)) continue;
     const name = routeName(binding);
     const named =
       name === null ||
       claim(binding, ['route', 'name'], `route ${name}`, `route "${name}" is bound twice in the fleet`);
     const free = placesOf(route).every(({ path, key, kind, message }) => {
-      const sharing = kinds.get(key.address);
+      const address = `${node} ${key.address}`;
+      const sharing = kinds.get(address);
       if (sharing !== undefined && sharing.kind !== kind) {
         const shared = `${key.address} is for ${sharing.kind} already; an address is shared by routes of one kind`;
         faults.push(faultAt(binding.document, path, 'invalid-value', shared, sharing.place()));
         return false;
       }
-      kinds.set(key.address, sharing ?? { kind, place: () => binding.document.place(path) });
-      return key.name === null || claim(binding, path, `listen ${key.address} ${key.name}`, message);
+      kinds.set(address, sharing ?? { kind, place: () => binding.document.place(path) });
+      return key.name === null || claim(binding, path, `listen ${address} ${key.name}`, message);
     });
     const disagreement = named && free ? checkSharedNames(binding, byTarget.values()) : null;
     if (disagreement !== null) faults.push(disagreement);
@@ -192,7 +193,8 @@ function checkSharedNames(
   const { route } = binding;
   if (route?.tls === undefined) return null;
   for (const other of others) {
-    const { route: theirs, target } = other.binding;
+    const { route: theirs, target, node } = other.binding;
+    if (node !== binding.node) continue;
     if (theirs?.tls === undefined || (theirs.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
     if (theirs.listen.host !== route.listen.host || theirs.listen.port !== route.listen.port) continue;
     const areNameless = route.names.length + theirs.names.length === 0;

@@ -79,7 +79,7 @@ interface PortsAsked {
   readonly socket?: true;
 }
 
-/** A program on another machine has no route. It has an address only if each of its builds gets the same port. */
+/** Without a route, a program on another machine has an address only if each of its builds gets the same port. */
 export const fixedAt = (machine: string | undefined, endpoint: PortsAsked | null | undefined): Address | null =>
   machine !== OWN_NODE && endpoint?.fromPort !== undefined && endpoint.fromPort === endpoint.toPort && !endpoint.socket
     ? { host: endpoint.host, port: endpoint.fromPort }

@@ -55,7 +55,7 @@ function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'addre
   const isApart = node !== own.node;
   if (what === 'secret') return isApart ? `${target} on the same machine, because no secret travels` : null;
   const host = isApart ? `, on an address that ${own.node} can reach` : '';
-  if (node !== OWN_NODE) return `an [endpoint] with a single port in the binding of ${target}${host}`;
+  if (node !== OWN_NODE) return `a [route], or an [endpoint] with a single port, in the binding of ${target}${host}`;
   return isApart ? `a [route] in the binding of ${target}${host}` : null;
 }
 

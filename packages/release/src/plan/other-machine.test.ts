@@ -36,7 +36,7 @@ test('a state root clashes only with those of its own machine', () => {
 test('what no agent can do is refused by name, at its place', () => {
   const refused = (text: string) => checkBindingForAgent(binding(text)).map(({ code, field }) => `${code} ${field}`);
   assert.deepEqual(refused(RAVEN), []);
-  assert.deepEqual(refused(change(LOCAL, '"local"', '"raven"')), ['route-on-machine route']);
+  assert.deepEqual(refused(change(LOCAL, '"local"', '"raven"')), []);
   const database =
     '[[external_capability]]\nname = "db"\nschema = "db/1"\nendpoint = "[::1]:5432"\nhealth.kind = "tcp"\n';
   const text = change(`tenant = "acme"\n${RAVEN}${database}`, '[state]', '[state]\nbackup_schedule = "0 3 * * *"');
@@ -81,7 +81,7 @@ ${places}`;
   assert.match(given('raven', fixed('127.0.0.1')), /"127.0.0.1:5432"/);
   assert.match(given('crow', fixed('10.8.0.3')), /"10.8.0.3:5432"/);
   assert.match(given('local', routed('10.8.0.1')), /"10.8.0.1:5432"/);
-  assert.match(given('raven', 'endpoint = {}'), /needs an \[endpoint\] with a single port in the binding of db/);
+  assert.match(given('raven', 'endpoint = {}'), /or an \[endpoint\] with a single port, in the binding of db/);
   assert.match(given('crow', fixed('127.0.0.1')), /on an address that raven can reach/);
   assert.match(given('local', routed('0.0.0.0')), /needs a \[route\] in the binding of db, on an address that raven/);
   assert.match(given('crow', fixed('10.8.0.3'), '{dependency-secret:db}'), /no secret travels/);

@@ -30,7 +30,7 @@ export async function tryFirewall(fleet: string): Promise<DriverTrial> {
   }
   const checked = await runNft(['--check', '--', ...replaceTable(fleet, { trial: [{ host: '::', port: 1 }] })]);
   if (!checked.ok) {
-    const remedy = 'Run the daemon as root, on a kernel with nftables, or remove route.firewall.';
+    const remedy = 'Run the daemon or agent as root, on a kernel with nftables, or remove route.firewall.';
     return { kind: 'unusable', because: checked.refusal.reason, remedy };
   }
   const number = version.ok ? /\d[\d.]*/.exec(version.value)?.[0] : undefined;

@@ -1,0 +1,81 @@
+import { join } from 'node:path';
+import {
+  createAcmeDriver,
+  createSiteDriver,
+  FileServer,
+  fileServerBuild,
+  isFileServer,
+  SiteRoutes,
+} from '@idunn/drivers';
+import type { DigestMemo } from '@idunn/release';
+import type { HostOptions } from '../options.ts';
+import type { Runtime } from '../runtime/port.ts';
+import { certificatePort } from './certificates.ts';
+import { withFirewall } from './firewall.ts';
+import { dispatchRoutes } from './proxies.ts';
+import { createHostRouter } from './router.ts';
+import { RouteSettingsFiles } from './settings.ts';
+
+/** In the state directory: the static releases that have a route. */
+export const ROUTED_SITES = 'sites.json';
+
+export type TrafficDrivers = Awaited<ReturnType<typeof openRoutes>>;
+
+/** Creates what carries this machine's traffic. It starts no program: each starts at its first use. */
+export async function openRoutes(host: HostOptions, { workload, linux, onHelper }: Runtime, digests: DigestMemo) {
+  const { name, directories, clock, timers, log } = host;
+  const onSpawn = (pid: number): void => onHelper?.(pid);
+  const fileServer = new FileServer({
+    ...{ fleet: name, build: fileServerBuild(), onSpawn, clock, timers },
+    controlSocket: join(directories.runtime, 'files.sock'),
+    logFile: join(directories.logs, 'file-server.log'),
+  });
+  // The file server gets no secret.
+  const redact = async (activation: string, text: string): Promise<string> =>
+    isFileServer(activation) ? text : workload.redact(activation, text);
+  const router = createHostRouter(host, {
+    onSpawn,
+    redact,
+    processOf: async (activation) =>
+      fileServer.processOf(activation) ?? linux?.workload.processOf(activation) ?? 'gone',
+  });
+  const routes = await withFirewall(host, await dispatchRoutes(host, router.port, redact));
+  const siteRoutes = new SiteRoutes({
+    bookFile: join(directories.state, ROUTED_SITES),
+    ...{ server: fileServer, port: routes, timers },
+    log: (text) => log('sites', text),
+  });
+  const acme = createAcmeDriver(directories.state, timers);
+  return {
+    router,
+    routes,
+    fileServer,
+    siteRoutes,
+    acme,
+    site: createSiteDriver({ releases: directories.releases, routes: siteRoutes, digests, clock }),
+    certificates: certificatePort(acme, router),
+    settings: new RouteSettingsFiles(host, router),
+    /** Starts the router and the file server again if this machine has used them, as after a reboot. */
+    async resume(): Promise<void> {
+      const started = router.isUsed() ? await router.start() : null;
+      if (started?.ok === false) host.warn('router', started.refusal.reason);
+      siteRoutes.resume();
+    },
+    /** Stops the router and the file server if there is no route. */
+    async stopIfIdle(): Promise<void> {
+      const metrics = await router.driver.metrics();
+      if (metrics.kind !== 'seen') return;
+      if (metrics.value.routes.length > 0) return log('router', `it runs on as process ${metrics.value.pid}`);
+      await fileServer.stop();
+      await router.driver.stop();
+    },
+    /** The router and the file server keep serving. */
+    close(): void {
+      acme.close();
+      siteRoutes.close();
+      fileServer.letGo();
+      routes.close();
+      router.driver.close();
+    },
+  };
+}

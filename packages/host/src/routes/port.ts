@@ -1,0 +1,28 @@
+import type { AcmeDriver, RouteSettings } from '@idunn/drivers';
+import type { Digest, Outcome } from '@idunn/kernel';
+
+/** The certificates that a machine obtains by ACME. Their keys never leave it. The daemon decides when to order. */
+export interface CertificatePort extends Pick<AcmeDriver, 'names' | 'read' | 'order' | 'noteFailure' | 'remove'> {
+  /** Makes the router read every certificate file again. */
+  reload(): Promise<Outcome<'reloaded'>>;
+  /** The machine's addresses other than loopback. They help an operator whose DNS record is wrong. */
+  addresses(): Promise<readonly string[]>;
+}
+
+/** An error page in an installed release. `path` is relative to the release's directory. */
+export interface ErrorPageFile {
+  readonly name: string;
+  readonly release: Digest;
+  readonly path: string;
+  readonly digest: Digest;
+}
+
+/** What holds for a target's route whichever build serves. */
+export interface WantedRouteSettings extends Pick<RouteSettings, 'maintenance' | 'accessLog'> {
+  readonly pages?: readonly ErrorPageFile[];
+}
+
+export interface RouteSettingsPort {
+  /** Stores the settings and makes the router read them. If only the router fails, the settings stay stored. */
+  apply(target: string, wanted: WantedRouteSettings): Promise<Outcome<'applied'>>;
+}
