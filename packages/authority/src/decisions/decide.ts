@@ -128,8 +128,8 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
 }
 
 /**
- * Monotonic times of two boots cannot be compared, so the phase's clock starts again. A reboot of the target's machine
- * voids the candidate's activation: before the fence, Idunn issues a new one for the same release.
+ * Monotonic times of two boots cannot be compared, so the phase's clock restarts. A reboot of the target's machine
+ * invalidates the candidate's activation. Before the fence, Idunn issues a new one for the same release.
  */
 function afterReboot(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const isOurs = tx.clock.startedAt.bootId !== e.now.bootId;

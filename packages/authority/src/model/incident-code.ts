@@ -1,6 +1,6 @@
 import type { Code } from '@idunn/kernel';
 
-/** Every kind of incident there is; `docs/incidents.md` has each. */
+/** Every kind of incident. `docs/incidents.md` describes each. */
 export const INCIDENT_CODES = [
   'admitted-process-lost',
   'admitted-unjudged',
@@ -69,7 +69,7 @@ export const INCIDENT_CODES = [
 
 export type IncidentCode = (typeof INCIDENT_CODES)[number];
 
-/** What cannot be looked at shows no end of what was seen of it (I10). */
+/** For each incident that prevents observation, the incidents that Idunn then cannot confirm as ended (I10). */
 const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
   'admitted-unjudged': ['admitted-process-lost', 'presence-lapsed', 'process-down'],
   'agent-silent': [
@@ -89,6 +89,6 @@ const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
   'lease-row-unreadable': ['lease-row-unexpected'],
 };
 
-/** Of which incidents nobody can say whether they have ended, while such causes stand. */
+/** The incidents whose end cannot be confirmed while these causes last. */
 export const hiddenBy = (causes: Iterable<IncidentCode>): ReadonlySet<IncidentCode> =>
   new Set([...causes].flatMap((code) => HIDES[code] ?? []));

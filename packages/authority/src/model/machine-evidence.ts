@@ -1,14 +1,14 @@
-/** While anything waits for another machine, the engine asks it for a round trip this often. */
+/** While anything waits for another machine, the engine pings that machine at this interval. */
 export const ROUND_TRIP_EVERY_MS = 500;
-/** A round trip that takes longer is silence. After a slow one the next may take twice as long. */
+/** A round trip that takes longer counts as silence. After a slow round trip, the next may take twice as long. */
 export const LATE_MS = 1_000;
-/** So long a cut can go unnoticed. Every deadline on another machine is that much longer. */
+/** How long a lost connection can go unnoticed. Every deadline on another machine is extended by this much. */
 export const UNNOTICED_MS = ROUND_TRIP_EVERY_MS + LATE_MS;
 
-/** So many new sessions give a phase its whole time again. Without a limit, a link that flaps would hold it. */
+/** How many new sessions may restart a phase's deadline. Without a limit, a flapping link would keep the phase open. */
 const RENEWALS_LIMIT = 3;
 
-/** A silence that is over. `isNew`: the agent came back in a new session, so its work may have begun again. */
+/** A silence that has ended. `isNew`: the agent reconnected in a new session, so its work may have restarted. */
 export interface PastSilence {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -18,18 +18,20 @@ export interface PastSilence {
 /** What the engine knows of another machine. Times are on the daemon's monotonic clock. */
 export interface MachineEvidence {
   readonly name: string;
-  /** `late`: its agent counts as attached, and a call went unanswered. `invited`: no agent has joined. */
+  /** `late`: the agent counts as attached, but a call went unanswered. `invited`: no agent has joined. */
   readonly standing: 'attached' | 'late' | 'silent' | 'invited' | 'removed' | 'destroyed';
-  /** Since when it stands so without a break. */
+  /** When the machine entered its current `standing`. */
   readonly sinceMs: number;
-  /** Of its agent's latest session; `null` and 0 before the first. */
+  /** The boot id and attach time of the agent's latest session. `null` and 0 before the first session. */
   readonly bootId: string | null;
   readonly attachedAtMs: number;
   /** Oldest first. */
   readonly silences: readonly PastSilence[];
 }
 
-/** From when a time limit counts that began at `startMs`. It does not run in a silence (I10). */
+/**
+ * The effective start of a time limit that began at `startMs`. The limit is paused while the machine is silent (I10).
+ */
 export function countedFromMs({ silences }: MachineEvidence, startMs: number): number {
   let countedMs = startMs;
   let renewals = 0;

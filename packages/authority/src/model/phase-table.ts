@@ -1,7 +1,7 @@
 import type { PhaseDeadlines } from '@idunn/release';
 import { PHASES, type Phase } from './phase.ts';
 
-/** What the engine reads from the world before it asks the decision of a phase. */
+/** What the engine reads from the world before it calls a phase's decision. */
 export type EvidenceSource =
   | 'freeze'
   | 'observer'
@@ -16,19 +16,25 @@ export type EvidenceSource =
 export interface PhaseRow {
   readonly phase: Phase;
   readonly order: number;
-  /** Frozen in the plan; several add up from the handover intent on. Empty: nothing outside is waited for. */
+  /**
+   * The plan's deadlines for this phase. From the handover intent on, several add up. Empty if the phase waits for
+   * nothing external.
+   */
   readonly deadline: readonly (keyof PhaseDeadlines)[];
   readonly reads: readonly EvidenceSource[];
-  /** What is read besides before a launch of what cannot overlap, whose intent is on leaving `activation-issued`. */
+  /** Additional reads for a program that cannot overlap, whose intent is recorded on leaving `activation-issued`. */
   readonly readsToStop: readonly EvidenceSource[];
-  /** `in-doubt`: the engine reads processes, rows and route again only when they may have changed. */
+  /** `in-doubt`: the engine rereads processes, rows and route only when they may have changed. */
   readonly read: 'always' | 'in-doubt';
-  /** `on-entry`: a record of its own; `by-intent`: covered by the handover intent and recorded afterwards. */
+  /**
+   * `on-entry`: the phase is recorded when it is entered. `by-intent`: the handover intent covers it, and it is
+   * recorded afterwards.
+   */
   readonly durable: 'on-entry' | 'by-intent';
   readonly cancellable: boolean;
   /** A freeze is read before this phase is left (I8). */
   readonly freezeRead: boolean;
-  /** Which contract the target must have; without it the phase is recorded as not applicable. */
+  /** The contract that the target must have. Without it the phase is recorded as not applicable. */
   readonly applies: 'always' | 'with-state' | 'with-route';
 }
 

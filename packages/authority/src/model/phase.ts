@@ -1,4 +1,4 @@
-/** The phases of a deployment, in order. They never vary; what does not apply is recorded as such. */
+/** The phases of a deployment, in order. They never vary. A phase that does not apply is recorded as not applicable. */
 export const PHASES = [
   'planned',
   'materialized',
@@ -20,7 +20,10 @@ export const PHASES = [
 
 export type Phase = (typeof PHASES)[number];
 
-/** Phases that lead to no admission: the way back before the fence and after it, the end of a target, and scaling. */
+/**
+ * Phases that lead to no admission: aborting before the fence, rolling back after it, stopping or removing a target,
+ * and scaling.
+ */
 export type BackPhase = 'aborting' | 'returning' | 'stopping' | 'removing' | 'scaling';
 
 /** A static release has these two between `planned` and `complete`. */
@@ -28,10 +31,10 @@ export type SitePhase = 'sealing' | 'flipping';
 
 export const OUTCOMES = [
   'admitted',
-  /** Continuity brought back what was admitted. */
+  /** Continuity restarted the admitted release. */
   'restored',
   'unchanged',
-  /** A command that admits nothing has done its work. */
+  /** A command that admits nothing has completed. */
   'done',
   'rejected',
   'aborted',

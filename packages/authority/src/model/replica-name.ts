@@ -16,5 +16,8 @@ export const replicaIn = (name: string): number => (isFurther(name) ? Number(nam
 export const furtherUpTo = (highest: number): readonly number[] =>
   Array.from({ length: highest - 1 }, (_, index) => index + 2);
 
-/** The one transaction that a command may begin on a replica. Its id is fixed, so a crash cannot double it (I6). */
+/**
+ * The id of the one transaction that a command may begin on a replica. It is deterministic, so a crash cannot duplicate
+ * it (I6).
+ */
 export const orderId = (transaction: string, replica: number): string => `${transaction}-r${replica}`;

@@ -5,19 +5,19 @@ import type { SiteDirectory } from '../records/site.ts';
 
 export interface SiteEffectShapes {
   'install-site': { asks: { site: SiteDirectory }; answers: 'installed' };
-  /** A check counts for one `round`; every freeze begins another. */
+  /** A check is valid for one `round`. Every freeze begins a new round. */
   'check-site': { asks: { site: SiteDirectory; round: number }; answers: SiteCheck };
   'flip-site': { asks: { site: SiteDirectory }; answers: { carried: Digest | null } };
   'serve-site': { asks: { plan: Digest }; answers: { served: string | null } };
-  /** Without a plan: of a site that is in no record. */
+  /** `plan` is `null` for a site that is not in the records. */
   'withdraw-site': { asks: { plan: Digest | null }; answers: 'withdrawn' };
   'prune-site': { asks: { plan: Digest; keep: readonly string[] }; answers: 'pruned' };
 }
 
-/** Read anew for each decision about a static release. */
+/** Read again for each decision about a static release. */
 export interface SiteEvidence {
   readonly plans: Readonly<Record<Digest, StaticPlan>>;
   readonly link: Evidence<SiteLink>;
-  /** Its route is served, and no flip is on record. */
+  /** The site's route is being served, but no flip is recorded. */
   readonly isUnrecorded?: true;
 }

@@ -3,7 +3,7 @@ import { type FleetPorts, type MachinePorts, machineFor } from './engine-ports.t
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';
 
-/** Read off the ports that a machine has; no driver declares these. */
+/** Derived from the ports that a machine has. No driver declares these. */
 interface JoinCapabilities {
   readonly runsCompanions: boolean;
   readonly runsJobs: boolean;
@@ -12,7 +12,7 @@ interface JoinCapabilities {
 
 export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities & JoinCapabilities;
 
-/** For ports written before drivers declared anything. A supervisor has to declare its own. */
+/** Defaults for ports written before drivers declared capabilities. A supervisor must declare its own. */
 export const DEFAULT_CAPABILITIES: DriverCapabilities = {
   ...ROUTE_DEFAULTS,
   provesAllProcessesGone: true,

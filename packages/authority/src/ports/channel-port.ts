@@ -9,11 +9,11 @@ export interface Grant {
 }
 
 export type RelinquishAnswer =
-  /** Writes in flight are finished, new ones are refused before effect. */
+  /** Writes in flight have finished. New writes are refused before they take effect. */
   | {
       readonly kind: 'relinquished';
       /**
-       * CLOCK_MONOTONIC of the last accepted write in milliseconds, the `Clock`'s own scale; `null` when it never
+       * CLOCK_MONOTONIC time of the last accepted write, in milliseconds like `Clock`. `null` if the process never
        * wrote.
        */
       readonly lastWriteAtMs: number | null;
@@ -22,10 +22,13 @@ export type RelinquishAnswer =
 
 export type ChannelEvent =
   /**
-   * A presence whose two signatures and rising sequence were checked. For leases, health and continuity, never Ready.
+   * A presence whose two signatures and rising sequence were verified. Used for leases, health and continuity, never
+   * for Ready.
    */
   | { readonly kind: 'presence'; readonly target: string; readonly activation: string; readonly presence: Presence }
-  /** The first write under an epoch, as the program signed it; for the write gap only. `atMs` is CLOCK_MONOTONIC. */
+  /**
+   * The first write under an epoch, as signed by the program. Used only for the write gap. `atMs` is CLOCK_MONOTONIC.
+   */
   | {
       readonly kind: 'first-write';
       readonly target: string;
@@ -35,32 +38,38 @@ export type ChannelEvent =
     }
   | { readonly kind: 'closed'; readonly target: string; readonly activation: string };
 
-/** The lease connection to one process: the socket of its activation directory, owned by the observed process. */
+/**
+ * The lease connection to one process. It uses the socket in the activation directory, which the observed process owns.
+ */
 export interface ChannelPort {
   /**
-   * Connects, makes sure that the listening socket is the handle's own, and proves both sides' keys. Safe to repeat.
+   * Connects, verifies that the listening socket belongs to the handle's process, and proves both sides' keys. Safe to
+   * repeat.
    */
   open(handle: WorkloadHandle): Promise<Outcome<'open'>>;
-  /** Starts what speaks for programs that do not, so that the next `open` need not. That `open` reports a failure. */
+  /** Starts the attendant in advance, so that the next `open` does not have to. That `open` reports any failure. */
   prepareToAttend?(): Promise<void>;
   /** The newest presence of this connection with its age on the monotonic clock. */
   presence(activation: string): Evidence<{ readonly presence: Presence; readonly ageMs: number }>;
   /**
-   * The span in which a silence would have been the program's own, for one that somebody else speaks for, in monotonic
-   * milliseconds; `null` where it speaks for itself. Beyond it nobody listened, and nothing can be said of it (I10).
+   * The span in which the attendant was watching the program, in monotonic milliseconds. Only silence inside this span
+   * is the program's own (I10). `null` for a program that sends its own presence.
    */
   listened?(activation: string): { readonly sinceMs: number; readonly untilMs: number } | null;
-  /** Asks the process to read the nonce back through its own open connections and sign it; per store id. */
+  /**
+   * Asks the process to read the nonce back through its own open connections and sign it. Returns the nonces by store
+   * id.
+   */
   echo(activation: string, nonce: string, withinMs: number): Promise<Evidence<Readonly<Record<string, string>>>>;
   relinquish(
     activation: string,
     request: { readonly requestId: string; readonly epoch: number; readonly termMs: number },
     withinMs: number,
   ): Promise<RelinquishAnswer>;
-  /** The handover is off: the process re-reads the row and goes on if it is still named. */
+  /** Cancels the handover. The process rereads the row and resumes if the row still names it. */
   withdraw(activation: string, requestId: string): Promise<void>;
   grant(activation: string, grant: Grant): Promise<Outcome<'delivered'>>;
-  /** What was last read of a program that does not speak for itself, for people; `null` where nothing was. */
+  /** The last probe reading of an attended program, for display. `null` if there is none. */
   lastReading?(activation: string): Promise<Json>;
   close(activation: string): Promise<void>;
   subscribe(listener: (event: ChannelEvent) => void): void;

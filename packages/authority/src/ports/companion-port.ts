@@ -5,12 +5,12 @@ import type { LaunchContract, StateContract } from '@idunn/release';
 /** The newest run of a companion in one activation. Runs count from 1. */
 export type CompanionRun = { readonly name: string; readonly run: number } & (
   | {
-      /** `starting`: it runs, and was not yet seen to be what was sealed (I2). */
+      /** `starting`: the companion runs, but has not yet been verified against the seal (I2). */
       readonly state: 'starting' | 'running';
       readonly pid: number;
       readonly runningMs: number;
     }
-  /** `how` completes a sentence about it: `exited with code 3`. `asked`: `stopCompanions` ended it. */
+  /** `how` completes a sentence about the run, such as `exited with code 3`. `asked`: `stopCompanions` stopped it. */
   | { readonly state: 'ended'; readonly how: string; readonly asked?: true }
 );
 
@@ -23,19 +23,22 @@ export interface CompanionRequest {
   readonly state: StateContract | null;
   readonly name: string;
   readonly run: number;
-  /** What must be seen to run. `executable` is `null` where a changed interpreter of the host is allowed (I9). */
+  /**
+   * The digests that the running process must match. `executable` is `null` if a changed host interpreter is allowed
+   * (I9).
+   */
   readonly sealed: { readonly executable: Digest | null; readonly entry: Digest | null };
 }
 
-/** Runs further processes in an activation's tree. A `companion-ended` event tells the end of each. */
+/** Runs additional processes in an activation's process tree. A `companion-ended` event reports each exit. */
 export interface CompanionPort {
   /**
-   * Starts this run unless it or a later one was started before, and answers the newest run. A process that differs
+   * Starts this run unless it or a later one was already started, and returns the newest run. A process that differs
    * from `sealed` is killed. Nothing starts in an activation that has ended or does not hold the lease (I1).
    */
   startCompanion(request: CompanionRequest): Promise<Outcome<CompanionRun>>;
-  /** Asks these companions and jobs to end, kills them after `graceMs`, and leaves all else running. */
+  /** Asks these companions and jobs to exit, and kills them after `graceMs`. Everything else keeps running. */
   stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>>;
-  /** Those of `names` that were ever started in the activation, by this daemon or an earlier one. */
+  /** The runs of those `names` that were ever started in the activation, by this daemon or an earlier one. */
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>>;
 }

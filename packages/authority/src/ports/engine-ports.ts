@@ -21,8 +21,8 @@ import type { TrustPort } from './trust-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
 
 /**
- * The ports of one machine. Every answer is a promise, so that a connection may carry the call. The exceptions are
- * `capabilities`, `presence`, `listened` and `standing`: a driver answers them from its copy of what it last heard.
+ * The ports of one machine. Every method returns a promise, so that the call can go over a connection. The exceptions
+ * are `capabilities`, `presence`, `listened` and `standing`, which a driver serves from its local copy.
  */
 export interface MachinePorts {
   readonly release: ReleasePort;
@@ -32,7 +32,7 @@ export interface MachinePorts {
   readonly route: RoutePort;
   /** Without it, `idunn restore` is refused. */
   readonly restore?: RestorePort;
-  /** Left out where the drivers keep nothing of a target once its activations are retired. */
+  /** Omitted if the drivers keep nothing of a target once its activations are retired. */
   readonly removal?: RemovalPort;
   /** Without it, a plan that has jobs is refused. */
   readonly jobs?: JobPort;
@@ -42,20 +42,22 @@ export interface MachinePorts {
   readonly migration?: MigrationPort;
   /** Without it, contract documents that differ cannot be compared. */
   readonly contracts?: ContractPort;
-  /** Only another machine has one. Every call of its ports may then throw `MachineSilent`. */
+  /** Only a remote machine has a link. Every call to its ports may throw `MachineSilent`. */
   readonly link?: MachineLink;
 }
 
-/** Everything that the engine may touch. It holds no other way to the world. */
+/** Everything that the engine may touch. It has no other access to the world. */
 export interface FleetPorts {
   /**
-   * Answers the same object for the same machine, also once it is removed; the engine subscribes to each object once.
-   * A name that no other machine has means the engine's own machine.
+   * Returns the same object for the same machine, even after the machine is removed. The engine subscribes to each
+   * object once. A name that matches no remote machine means the engine's own machine.
    */
   on(machine: string): MachinePorts;
-  /** The machine that the target's binding names now. The engine's `TargetMachines` knows where the target is. */
+  /**
+   * The machine that the target's binding names now. The engine's `TargetMachines` tracks where the target actually is.
+   */
   machineOf(target: string): string;
-  /** The other machines, also those that have no target now. */
+  /** The other machines, including those that have no target now. */
   otherMachines?(): readonly string[];
   readonly clock: Clock;
   readonly timers: Timers;
@@ -63,26 +65,28 @@ export interface FleetPorts {
   /** Opened with `RECORD_KINDS`. */
   readonly store: RecordStore;
   readonly freeze: FreezePort;
-  /** Looks at a provider outside the fleet once: why it is not healthy, or `null`. Without it, none is. */
+  /**
+   * Probes a provider outside the fleet once. Returns why it is unhealthy, or `null`. Without this function, no such
+   * provider is healthy.
+   */
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
-  /** A directory of the fleet whose disk is full, or `null`. Without it, no disk is looked at. */
+  /** Returns a fleet directory whose disk is full, or `null`. Without this function, no disk is checked. */
   readonly fullDisk?: (() => Promise<string | null>) | undefined;
   /** Without it, no target has a policy. */
   readonly policies?: PolicyPort | undefined;
-  /** Without it, a policy's `[trust]` is not looked at. */
+  /** Without it, a policy's `[trust]` is ignored. */
   readonly trust?: TrustPort | undefined;
   /** The region. Without it, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
-   * The observer that correlates this target: the observer program's link, or for the observer's own target the
-   * daemon's bootstrap correlation. The same object for every call with the same target; the engine subscribes to each
-   * object once.
+   * The observer for this target: the link to the observer program, or the daemon's bootstrap correlation for the
+   * observer's own target. Returns the same object for the same target. The engine subscribes to each object once.
    */
   observerFor(target: string): ObserverPort;
   readonly replicas?: ReplicaPort;
-  /** Without it, records from before a revocation know nothing of it. */
+  /** Without it, restoring records from before a revocation loses that revocation. */
   readonly revocations?: RevocationPort | undefined;
-  /** The links to the fleet's helpers, whose loss is an incident; what is left out is not looked at. */
+  /** The links to the fleet's helpers. Losing one opens an incident. Omitted links are not monitored. */
   readonly links?: Readonly<Partial<Record<Helper, LinkPort>>>;
 }
 
@@ -119,14 +123,21 @@ export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>
 export interface EngineOptions {
   readonly fleet: string;
   readonly machine: string;
-  /** The observer's own target; every other target waits for it. `null` where none is managed here. */
+  /**
+   * The observer's own target, which every other target waits for. `null` if this fleet does not manage an observer.
+   */
   readonly observerTarget: string | null;
-  /** Every target that has a binding. A command for another is refused before anything durable. */
+  /** Every target that has a binding. A command for any other target is refused before anything is stored. */
   readonly targets: () => readonly string[];
-  /** Somebody is told of incidents, and `noteTold` says when: what was not taken is kept and told again. */
+  /**
+   * Incident notifications are enabled, and `noteTold` records each delivery. An undelivered notification is kept and
+   * sent again.
+   */
   readonly notifies?: boolean;
-  /** Commands that may wait behind the one at work on a target, at most `QUEUE_LIMIT`, which is also the default. */
+  /**
+   * How many commands may wait behind a target's running command. `QUEUE_LIMIT` is both the maximum and the default.
+   */
   readonly queueDepth?: () => number;
-  /** Told of a fault of the store or of our own code; the target pauses and tries again. For the daemon's log. */
+  /** Called on a fault in the store or in Idunn's own code, for the daemon's log. The target pauses and retries. */
   readonly onFault?: (fault: unknown, target: string) => void;
 }

@@ -3,7 +3,7 @@ import type { Steward } from '@idunn/release';
 import type { Stop, StopKind } from '../stops/record.ts';
 
 export interface Freeze {
-  /** Who holds: for a steward the binding's word, never the record's own. */
+  /** Who set the stop. A steward's name comes from the binding, never from the record itself. */
   readonly by: string;
   readonly reason: string;
   readonly since: string;
@@ -11,41 +11,41 @@ export interface Freeze {
   readonly record: Digest;
   /** The command that clears it. */
   readonly clearedBy: string;
-  /** Other stops that hold as well. */
+  /** Other stops that are also engaged. */
   readonly also?: readonly Freeze[];
-  /** What could not be read beside it, and holds too. */
+  /** Other stops that could not be read. They count as engaged. */
   readonly unreadable?: readonly string[];
 }
 
-/** Which stop: of a target or of the whole fleet, the fleet's own or its steward's. */
+/** Identifies a stop: for one target or the whole fleet, and set by the fleet or by its steward. */
 export interface StopName {
   readonly kind: StopKind;
-  /** `WHOLE_FLEET` for all of them. */
+  /** `WHOLE_FLEET` for all targets. */
   readonly target: string;
-  /** The steward's login as the binding names it; `null`: the fleet's own. */
+  /** The steward's login as the binding names it. `null` for the fleet's own stop. */
   readonly steward: string | null;
 }
 
-/** A stop as its file stands now, engaged or clear. */
+/** The current content of a stop's file, engaged or clear. */
 export interface StandingStop extends StopName {
-  /** Whose word it is, by the owner of the file: the steward, or the user of the fleet. */
+  /** Who controls the stop, according to the file's owner: the steward or the fleet's user. */
   readonly holder: string;
   readonly stop: Evidence<Stop>;
   /** The command that clears or replaces it. */
   readonly clearedBy: string;
 }
 
-/** Reads the stops on a target. `absent` admits, `seen` and `unknown` hold (I8, I10). */
+/** Reads the stops on a target. `absent` lets work proceed, while `seen` and `unknown` block it (I8, I10). */
 export interface FreezePort {
-  /** `steward`: as it stands in the plan of the deployment that asks. */
+  /** `steward` comes from the plan of the deployment that asks. */
   read(target: string, steward: Steward | null): Promise<Evidence<Freeze>>;
-  /** The stop on restarts: it suspends continuity and nothing else. */
+  /** Reads the hold, which suspends continuity and nothing else. */
   readHold(target: string): Promise<Evidence<Freeze>>;
   /**
-   * Every stop that stands in a file, and each of `known` whether it does or not. Without it no change of a stop
-   * reaches the history.
+   * Returns every stop that has a file, and each of `known` even without one. Without this method, stop changes do not
+   * reach the history.
    */
   standing?(known: readonly StopName[]): Promise<readonly StandingStop[]>;
-  /** Told whenever the file of a stop may have changed, until the answer is called. */
+  /** Calls `changed` whenever a stop's file may have changed. Returns a function that unsubscribes. */
   watch?(changed: () => void): () => void;
 }

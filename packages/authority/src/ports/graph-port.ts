@@ -1,32 +1,34 @@
 import type { Outcome } from '@idunn/kernel';
 
-/** One target of a command over several. */
+/** One target of a multi-target command. */
 export interface OrderedTarget {
   readonly target: string;
-  /** Those of the same order that must have ended well before it begins. */
+  /** The targets in the same order that must succeed before this one begins. */
   readonly after: readonly string[];
-  /** Who needs it, where the command did not name it. */
+  /** The targets that need this one, if the command did not name it. */
   readonly neededBy: readonly string[];
-  /** For its `up` command: the dependents that lose what they need until they are deployed too. Absent: none. */
+  /**
+   * For its `up` command: the dependents that lose a capability until they are deployed too. Absent if there are none.
+   */
   readonly movesWith?: readonly string[];
 }
 
 export interface DeploymentOrder {
-  /** Each after those that it waits for. */
+  /** Each target comes after the targets that it waits for. */
   readonly targets: readonly OrderedTarget[];
-  /** Admitted providers that serve as they are. */
+  /** Admitted providers that keep serving unchanged. */
   readonly reused: readonly Omit<OrderedTarget, 'after'>[];
 }
 
 /** Resolves the capability graph. It changes nothing, and a refusal names the whole path. */
 export interface GraphPort {
-  /** Whether `orderUp` could add anybody to this target. It fetches nothing. */
+  /** Whether `orderUp` could add any provider for this target. Fetches nothing. */
   mayLackProviders(target: string): Promise<boolean>;
-  /** These targets as their sources are now, and the providers that they lack. */
+  /** Orders these targets by their current sources, and adds the providers that they lack. */
   orderUp(
     asked: readonly { readonly target: string; readonly ref: string | null }[],
     signal: AbortSignal,
   ): Promise<Outcome<DeploymentOrder>>;
-  /** Exactly these targets, providers first, as they are admitted. */
+  /** Orders exactly these targets by their admitted releases, providers first. */
   orderAdmitted(targets: readonly string[]): Promise<DeploymentOrder>;
 }

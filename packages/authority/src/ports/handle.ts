@@ -9,15 +9,17 @@ import {
   type WindowsIdentity,
 } from '@idunn/readiness';
 
-/** Names one started program. It is plain JSON: the engine stores it, and a later daemon hands it to the driver. */
+/**
+ * Identifies one started program. It is plain JSON: the engine stores it, and a later daemon passes it to the driver.
+ */
 export interface DriverHandle<Driver extends string = string, Identity = { readonly kind: string }> {
   readonly version: 1;
   readonly driver: Driver;
   readonly target: string;
   readonly activation: string;
-  /** Tells this run from every other one. The driver chooses its fields. */
+  /** Distinguishes this run from every other. The driver chooses the fields. */
   readonly identity: Identity;
-  /** Digest of argv as it was launched, where the driver knows it: the observed argv is held against it (I2). */
+  /** Digest of argv at launch, if the driver knows it. The observed argv is compared with it (I2). */
   readonly argv?: Digest;
 }
 
@@ -27,24 +29,24 @@ export type WindowsHandle = DriverHandle<'windows', WindowsIdentity>;
 /** A union tagged by `driver`, with one member for each workload driver. */
 export type WorkloadHandle = ProcessHandle | WindowsHandle;
 
-/** A launch of which something may still run; `pid` is `null` where nobody of it could be looked at. */
+/** A launch that may still have a running process. `pid` is `null` if none of its processes could be inspected. */
 export interface RunningLaunch {
   readonly activation: string;
   readonly pid: number | null;
 }
 
-// Decisions and the engine pass handles on unopened, and ask only these questions.
+// Decisions and the engine treat handles as opaque, and inspect them only through these functions.
 
 export const provesAllProcessesGone = ({ identity }: WorkloadHandle): boolean => identityProvesGone(identity);
 
 export const startedInBoot = ({ identity }: WorkloadHandle, bootId: string): boolean =>
   identityIsOfBoot(identity, bootId);
 
-/** Whether the lease driver means this program when it names who locks a store. */
+/** Whether a store's lock holder, as reported by the lease driver, is this program. */
 export const isLockHolder = ({ identity }: WorkloadHandle, holder: unknown): boolean =>
   mainProcess(identity).pid === holder;
 
-/** Says how the observed process differs from the started one; `null` if they are the same. */
+/** Describes how the observed process differs from the started one. `null` if they are the same. */
 export function identityMismatch({ activation, identity }: WorkloadHandle, seen: ObservedRuntime): string | null {
   if (isSameRuntime(identity, seen.identity)) return null;
   const { pid, startTime } = mainProcess(seen.identity);

@@ -5,28 +5,31 @@ import type { Exit, LaunchRequest } from './workload-port.ts';
 export interface JobProcess {
   readonly activation: string;
   readonly job: string;
-  /** With it, `ended` gives the same end again, because an answer from another machine may be lost. */
+  /** If set, a repeated `ended` returns the same result, because a reply from another machine may be lost. */
   readonly attempt?: string;
 }
 
-/** `launch` is the target's, with the job's program in it. */
+/** `launch` is the target's launch contract, with the job's program substituted. */
 export type JobRequest = Omit<LaunchRequest, 'requestId' | 'start'> & { readonly job: string };
 
 export interface JobEnd {
-  /** `null`: this daemon did not see it end, or it never started. */
+  /** `null` if this daemon did not see the job exit, or the job never started. */
   readonly exit: Exit | null;
-  /** A fence or the end of its activation ended it, whatever its exit says. */
+  /** A fence or the end of its activation stopped the job, regardless of its exit status. */
   readonly isCutOff: boolean;
 }
 
-/** Runs jobs inside the tree of an activation, so that whatever fences the activation ends them (I1). */
+/** Runs jobs inside an activation's process tree, so that fencing the activation also stops them (I1). */
 export interface JobPort {
-  /** Refused as `join-closed` unless the activation lives and holds its lease. Starts nothing while the job runs. */
+  /**
+   * Refused as `join-closed` unless the activation is running and holds its lease. Starts nothing if the job already
+   * runs.
+   */
   start(request: JobRequest): Promise<Outcome<'started'>>;
-  /** Throws if that cannot be judged (I10). */
+  /** Throws if the answer cannot be determined (I10). */
   runs(process: JobProcess): Promise<boolean>;
-  /** Answers once no process of the job is left. Throws if that cannot be judged (I10). */
+  /** Resolves once no process of the job is left. Throws if that cannot be determined (I10). */
   ended(process: JobProcess): Promise<JobEnd>;
-  /** Asks the job to end, and kills it after `graceMs`. Throws if it may live on. */
+  /** Asks the job to exit, and kills it after `graceMs`. Throws if the job may still be running. */
   stop(process: JobProcess, graceMs: number): Promise<void>;
 }

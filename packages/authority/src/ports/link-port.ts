@@ -1,17 +1,17 @@
-/** A program beside the daemon that the whole fleet leans on. */
+/** A program that runs alongside the daemon and that the whole fleet depends on. */
 export type Helper = 'observer' | 'router' | 'attendant' | 'file-server';
 
 export type LinkStanding =
-  /** Nobody has needed it yet. */
+  /** The link has not been needed yet. */
   | { readonly kind: 'untried' }
-  /** No attempt has ended yet: neither there nor lost (I10). */
+  /** No connection attempt has finished yet, so the link is neither up nor down (I10). */
   | { readonly kind: 'trying' }
   | { readonly kind: 'up' }
   | { readonly kind: 'down'; readonly because: string };
 
-/** How the daemon's link to one of them stands, for people. What the helper is asked goes through ports of its own. */
+/** The status of the daemon's link to one helper, for display. Requests to the helper go through its own ports. */
 export interface LinkPort {
   standing(): LinkStanding;
-  /** Told whenever the standing may be another. */
+  /** Calls the listener whenever `standing` may have changed. */
   onStanding(listener: () => void): void;
 }

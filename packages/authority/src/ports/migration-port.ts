@@ -8,17 +8,19 @@ export interface StateChange {
   readonly release: Digest;
   /** The schema that the state has. */
   readonly from: string;
-  /** Places in `plan.transition.migrations`, in the order in which they run; none for a fresh root. */
+  /** Indexes into `plan.transition.migrations`, in run order. Empty for a fresh root. */
   readonly migrations: readonly number[];
   /** The directory for the backup. Without it, the machine uses its own directory for the target. */
   readonly backupRoot?: string;
 }
 
-/** Permits one run. The driver spends it before the program starts, so a repeat never runs the program again. */
+/**
+ * Permits one run. The driver consumes the grant before the program starts, so a retry never runs the program again.
+ */
 export interface MigrationGrant extends StateChange {
   readonly id: string;
   readonly incarnation: IncarnationKey;
-  /** The lease names nobody under this epoch; under any other the grant is void. */
+  /** The lease has no holder under this epoch. Under any other epoch the grant is invalid. */
   readonly epoch: number;
   /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
@@ -33,30 +35,36 @@ export interface MigrationBackup {
   readonly bytes?: number;
 }
 
-/** Given only once every process of the run was seen gone. `interrupted`: it began, and nobody saw how it ended. */
+/**
+ * Returned only after every process of the run is confirmed gone. `interrupted`: the run began, but its end was not
+ * observed.
+ */
 export interface MigrationEnd {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
   readonly tookMs: number;
   /** How it ended, with the last lines of its output. */
   readonly detail: string;
-  /** Of the databases, after a run that succeeded. */
+  /** Warnings about the databases after a successful run. */
   readonly warnings?: readonly string[];
 }
 
 export interface MigrationRehearsal {
   readonly expectedGapMs: number;
-  /** Of the start on the migrated copy. */
+  /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
 }
 
-/** Changes a state between fence and grant. The backup comes back through `RestorePort.replace`. */
+/** Changes a state between fence and grant. `RestorePort.replace` restores the backup. */
 export interface MigrationPort {
-  /** Backs up and migrates a copy of the state, which the incumbent goes on writing. A failure is a refusal. */
+  /**
+   * Backs up and migrates a copy of the state while the incumbent keeps writing the original. A failure is returned as
+   * a refusal.
+   */
   rehearse(change: StateChange, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>>;
-  /** Takes a backup and verifies it. A repeat answers the same backup, and takes none of a state that has changed. */
+  /** Takes a backup and verifies it. A repeat returns the same backup, and never backs up a state that has changed. */
   backUp(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationBackup>>;
-  /** Runs the migrations, or sets the state aside for a fresh root. A repeat answers the first run's end. */
+  /** Runs the migrations, or sets the state aside for a fresh root. A repeat returns the first run's result. */
   run(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationEnd>>;
-  /** Voids the grant and ends its processes. `absent`: it was never spent, and now never will be. */
+  /** Revokes the grant and stops its processes. `absent`: the grant was never used, and now never will be. */
   revoke(grant: MigrationGrant): Promise<Evidence<MigrationEnd>>;
 }

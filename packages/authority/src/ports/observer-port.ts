@@ -27,7 +27,7 @@ export interface Correlation {
     readonly epoch: number | null;
     readonly sequence: number;
     readonly observedAtMs: number;
-    /** The receipt itself, where it was heard and not only named. */
+    /** The receipt itself, if the daemon received it and not just its digest. */
     readonly envelope?: Envelope;
   } | null;
   readonly disagreements: readonly Disagreement[];
@@ -37,9 +37,9 @@ export type ObserverEvent =
   | { readonly kind: 'correlation'; readonly correlation: Correlation }
   | { readonly kind: 'link'; readonly state: 'up' | 'down' };
 
-/** The link to the observer. What it tells counts only with the observer's signature. */
+/** The link to the observer. Only messages with the observer's signature count. */
 export interface ObserverPort {
-  /** Publishes Expected under its key; the answer is the observer's signed acknowledgement. */
+  /** Publishes Expected under its key. Resolves on the observer's signed acknowledgement. */
   publishExpected(key: IncarnationKey, expected: Expected): Promise<Outcome<'acknowledged'>>;
   /** Publishes the activation as current, with what the driver observed. */
   publishActivation(activation: Activation, observed: ObservedRuntime): Promise<Outcome<'acknowledged'>>;
@@ -49,7 +49,7 @@ export interface ObserverPort {
   withdraw(key: IncarnationKey): Promise<Outcome<'acknowledged'>>;
   /** Removes the trust anchor of a target whose incarnations were all withdrawn. */
   forget?(target: string): Promise<Outcome<'acknowledged'>>;
-  /** The newest signed word; `unknown` while the link is down. */
+  /** The newest signed report. `unknown` while the link is down. */
   read(key: IncarnationKey): Evidence<Correlation>;
   subscribe(listener: (event: ObserverEvent) => void): void;
 }

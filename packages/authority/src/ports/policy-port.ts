@@ -3,8 +3,8 @@ import type { NamedPolicy } from '@idunn/release';
 
 /** The policy files of the fleet, as they are now. */
 export interface PolicyPort {
-  /** `absent`: the binding names none, which costs no read. `unknown`: it cannot be read, or has a fault. */
+  /** `absent`: the binding names no policy, so nothing is read. `unknown`: the policy is unreadable or invalid. */
   read(target: string): Promise<Evidence<NamedPolicy>>;
-  /** Tells of the targets for which `read` may answer something else now. Answers how to stop. */
+  /** Calls the listener with the targets whose policy may have changed. Returns a function that unsubscribes. */
   subscribe(listener: (targets: readonly string[]) => void): () => void;
 }

@@ -2,8 +2,8 @@ import type { Outcome } from '@idunn/kernel';
 import type { Requester } from '../records/requester.ts';
 
 /**
- * Deletes what one machine keeps of a target whose processes were seen gone. The target's records still exist, so a
- * driver may read them to find the rest. Every call can be repeated.
+ * Deletes what one machine keeps of a target whose processes are confirmed gone. The target's records still exist, so a
+ * driver may read them to find the rest. Every call is safe to repeat.
  */
 export interface RemovalPort {
   /** Activation directories, logs, releases, caches, keys, stops and stored secrets. */

@@ -5,9 +5,9 @@ import type { TransactionRecord } from '../records/transaction.ts';
 
 export interface FurtherReplica {
   readonly replica: number;
-  /** `null`: it does not exist. */
+  /** `null` if the replica does not exist. */
   readonly record: TargetRecord | null;
-  /** The transaction that the command at hand has begun on it. */
+  /** The transaction that the current command has begun on this replica. */
   readonly order: TransactionRecord | null;
   readonly waitsOn: { readonly what: string; readonly remedy: string; readonly untilMs: number | null } | null;
 }
@@ -22,7 +22,7 @@ export type ReplicaOrder =
 /** `returns`: its restart is under way. `waits`: it is dead, and continuity cannot start it now. */
 export type ReplicaState = 'runs' | 'returns' | 'waits';
 
-/** How a target's command reaches its further replicas. The engine provides it, and no driver. */
+/** Lets a target's command reach its further replicas. The engine implements this port, not a driver. */
 export interface ReplicaPort {
   read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]>;
   /** The best state among the further replicas; `waits` if there is none. */

@@ -5,7 +5,7 @@ import type { OwnerClaim } from './lease-port.ts';
 export interface RestoreRequest {
   /** The id of the transaction. */
   readonly id: string;
-  /** Its state is replaced, and its build must accept the backup. */
+  /** The plan whose state is replaced. Its build must accept the backup. */
   readonly plan: Plan;
   /** An absolute path on the target's machine. */
   readonly file: string;
@@ -13,27 +13,27 @@ export interface RestoreRequest {
   readonly restarts?: boolean;
 }
 
-/** What a backup that passed every check says of itself. */
+/** The metadata of a backup that passed every check. */
 export interface VerifiedBackup {
   readonly digest: string;
   readonly takenAt: string;
   readonly stateSchema: string;
   readonly epoch: number;
-  /** It holds the files of a database server that ran while they were copied. */
+  /** The backup holds the files of a database server that was running during the copy. */
   readonly unverified?: true;
-  /** Of its databases. */
+  /** Warnings about its databases. */
   readonly warnings?: readonly string[];
 }
 
 export interface ReplaceRequest extends RestoreRequest {
   /** The file must still have the content that was verified. */
   readonly digest: string;
-  /** Of the new lease rows, which name nobody, and of the owner claim. */
+  /** The epoch of the owner claim and of the new lease rows, which have no holder. */
   readonly epoch: number;
   readonly stateSchema: string;
   /** The claim of another owner that the operator has taken over. */
   readonly over: OwnerClaim | null;
-  /** Who asked and when, for the copy of the old state. */
+  /** Who requested the restore and when. Recorded with the copy of the old state. */
   readonly actor: string;
   readonly askedAtMs: number;
   /** The directory for that copy. Without it, the machine uses its own directory for the target. */
@@ -45,14 +45,14 @@ export interface Replaced {
   readonly keptIn: readonly string[];
 }
 
-/** Puts a backup in the place of a state. */
+/** Replaces a state with a backup. */
 export interface RestorePort {
   /** Reads and checks the whole file. It does not touch the state. */
   verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>>;
   /**
-   * Called only when every process of the target is gone. A repeat under the same id finishes the work, or finds it
-   * done. After the refusal `restore-unfinished` no lease can be read until a repeat succeeds. After any other refusal
-   * the old state is whole.
+   * Called only when every process of the target is gone. A repeat with the same id finishes the work or finds it done.
+   * After the refusal `restore-unfinished`, no lease can be read until a repeat succeeds. After any other refusal the
+   * old state is intact.
    */
   replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>>;
 }

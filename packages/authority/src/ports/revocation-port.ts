@@ -2,8 +2,8 @@ import type { Digest } from '@idunn/kernel';
 import type { ReleaseRecord } from '../records/release.ts';
 
 /**
- * A second copy of each revocation, outside the record store. Records that come back from an earlier day would
- * otherwise restart what was revoked since. Each call can be repeated, and throws unless it is durable.
+ * A second copy of each revocation, outside the record store. Without it, restoring older records would restart builds
+ * that were revoked since. Each call is safe to repeat, and throws unless its change is durable.
  */
 export interface RevocationPort {
   list(): Promise<readonly ReleaseRecord[]>;

@@ -2,26 +2,26 @@ import type { Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 
 export interface ShareOrder {
-  /** Seeds the hash that gives each client its place, so that a larger share only adds clients. */
+  /** Seeds the hash that assigns each client to a side, so that a larger share only adds clients. */
   readonly rollout: string;
   readonly candidate: {
     readonly incarnation: IncarnationKey;
     readonly activation: string;
     readonly backend: { readonly host: string; readonly port: number };
   };
-  /** From 0 to 100, to a hundredth. */
+  /** From 0 to 100, in steps of 0.01. */
   readonly percent: number;
   /** `client`, `request` or `cookie:NAME`. */
   readonly by: string;
   /** The candidate gets only `GET` and `HEAD`, and both sides count only those. */
   readonly readsOnly: boolean;
-  /** Under another name the counts begin from zero. Another share under the same name makes the window void. */
+  /** A new name resets the counts. Changing the share under the same name voids the window. */
   readonly window: string;
-  /** `false`: the window counts no new request, and its open ones may still answer. */
+  /** `false`: the window counts no new requests, but its open requests may still complete. */
   readonly counting: boolean;
-  /** So long after `counting` became `false`, the proxy counts as failed what is still open. */
+  /** This long after `counting` became `false`, the proxy counts the requests that are still open as failed. */
   readonly settleMs: number;
-  /** Without a renewal, all traffic goes back after this time. */
+  /** Without a renewal, all traffic returns to the incumbent after this time. */
   readonly termMs: number;
 }
 
@@ -37,7 +37,7 @@ export interface SideTally {
   readonly open: number;
   /** Distinct clients, counted up to a limit. */
   readonly clients: number;
-  /** The most `clientErrors` and `clientLeft` of any one of them. */
+  /** The highest sum of `clientErrors` and `clientLeft` for any one client. */
   readonly mostOfOneClient?: number;
   /** Time to the first byte: the upper bound and the count of each bucket that is not empty, in rising order. */
   readonly firstByte: readonly (readonly [upToMs: number, count: number])[];
@@ -48,11 +48,11 @@ export interface Tally {
   /** 0 once the share has lapsed. */
   readonly percent: number;
   readonly counting: boolean;
-  /** The route carries connections: `good` counts those that were made, and there are no answers. */
+  /** The route carries connections. `good` counts the established ones, and there are no responses. */
   readonly streams?: true;
-  /** The proxy's own name for this count. It changes whenever the counts begin anew, also after a restart. */
+  /** The proxy's id for these counts. It changes whenever the counts are reset, including after a restart. */
   readonly run: string;
-  /** Why the counts are no evidence: the share lapsed, or the route or a member changed meanwhile. */
+  /** Why the counts are invalid: the share lapsed, or the route or a member changed meanwhile. */
   readonly voidBecause: string | null;
   readonly candidate: SideTally;
   readonly incumbent: SideTally;
@@ -61,9 +61,9 @@ export interface Tally {
 /** What a proxy offers if it can send a part of a route's traffic to a process that is not a member. */
 export interface SharePort {
   /**
-   * Sets or renews the route's share; `null` ends it. It is not durable, and safe to repeat. The share also ends when
-   * the candidate's incarnation is published or drained, and with the route. An order for an incarnation that is
-   * served changes nothing.
+   * Sets or renews the route's share. `null` ends it. Not durable, and safe to repeat. The share also ends when the
+   * candidate's incarnation is published or drained, or when the route is removed. An order for an incarnation that is
+   * already served changes nothing.
    */
   share(route: string, order: ShareOrder | null): Promise<Outcome<'shared'>>;
   /** `absent`: the route has no share. */

@@ -1,7 +1,7 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { StaticPlan } from '@idunn/release';
 
-/** One release directory. Its id is that of the transaction which made it. */
+/** One release directory. Its id is the id of the transaction that created it. */
 export interface SiteRelease {
   readonly id: string;
   readonly plan: StaticPlan;
@@ -9,16 +9,16 @@ export interface SiteRelease {
   readonly release: Digest;
 }
 
-/** What stands at the current link. */
+/** What is at the path of the current link. */
 export type SiteLink =
   | { readonly kind: 'release'; readonly id: string }
-  /** A directory, a file, or a link that names no release directory; `what` says which. */
+  /** A directory, a file, or a link that points to no release directory. `what` describes which. */
   | { readonly kind: 'foreign'; readonly what: string };
 
 export interface SiteCheck {
   /** The digest of the carried file's source as it is now. */
   readonly carry: Digest | null;
-  /** They name sealed files that will not be served, and settings without effect. */
+  /** Warnings about sealed files that will not be served, and about settings that have no effect. */
   readonly warnings?: readonly string[];
 }
 
@@ -26,20 +26,25 @@ export interface SiteCheck {
 export interface SitePort {
   /** `absent`: nothing is at that path. */
   link(plan: StaticPlan): Promise<Evidence<SiteLink>>;
-  /** Makes the directory from the sealed release, whole or not at all. */
+  /** Creates the directory from the sealed release, atomically. */
   install(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'installed'>>;
-  /** The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. */
+  /**
+   * Checks that the directory's digest matches the seal (F13), that the carried file's source is a regular file, and
+   * that the route is free.
+   */
   check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<SiteCheck>>;
   /** Copies the carried file, then renames a fresh link over the current one. It never replaces a foreign one. */
   flip(site: SiteRelease): Promise<Outcome<{ readonly carried: Digest | null }>>;
   /**
-   * Has the plan's route answer from the link from now on, also after a crash or a reboot. It answers the id of the
-   * release that a request through the route was served from (F19); `null` for a plan without a route.
+   * Makes the plan's route serve from the link, even after a crash or a reboot. Returns the id of the release that
+   * served a request through the route (F19), or `null` for a plan without a route.
    */
   serve(plan: StaticPlan): Promise<Outcome<{ readonly served: string | null }>>;
   /** The id of the release that answers one request through the plan's route. It changes nothing. */
   served(plan: StaticPlan): Promise<Evidence<string>>;
-  /** Whether a route answers from a link of the target. Records that were restored from a backup may not know it. */
+  /**
+   * Whether a route serves from one of the target's links. Records restored from a backup may not include that route.
+   */
   isRouted(target: string): Promise<boolean>;
   /** Removes the route, and the link that a plan names. The directories stay, and so does a foreign link. */
   withdraw(target: string, plan: StaticPlan | null): Promise<Outcome<'withdrawn'>>;

@@ -4,8 +4,8 @@ import type { AnyPlan, NamedPolicy, TrustFacts } from '@idunn/release';
 /** Judges a build by its signed documents. It stores no verdict. */
 export interface TrustPort {
   /**
-   * `policy` is `null` if the binding names none. Refused as `trust-unjudged` when something that it needs cannot be
-   * read. Unless `anew` is set, it may skip the signatures of files that have not changed since it judged them.
+   * `policy` is `null` if the binding names none. Refused as `trust-unjudged` if a required input is unreadable. Unless
+   * `anew` is set, it may skip the signatures of files that have not changed since they were last judged.
    */
   judge(policy: NamedPolicy | null, plan: AnyPlan, anew: boolean): Promise<Outcome<TrustFacts>>;
 }

@@ -7,11 +7,13 @@ import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
 export type { RunningLaunch, WorkloadHandle };
 
 export interface WorkloadCapabilities {
-  /** `stop` can see that no descendant is left. Without it, only single processes may be fenced by their end. */
+  /**
+   * `stop` can confirm that no descendant is left. Without it, only single processes may be fenced by stopping them.
+   */
   readonly provesAllProcessesGone: boolean;
-  /** It can rehearse a program and hold it back until its grant. Without it, the engine refuses gated plans. */
+  /** The driver can rehearse a program and hold it back until its grant. Without it, the engine refuses gated plans. */
   readonly canGate: boolean;
-  /** Its programs may outlive a reboot of the daemon's machine, so a reboot does not explain their end. */
+  /** The driver's programs may survive a reboot of the daemon's machine, so a reboot does not explain their exit. */
   readonly survivesReboot: boolean;
 }
 
@@ -24,9 +26,9 @@ export interface MintRequest {
   readonly state: StateContract | null;
   readonly health: HealthContract;
   readonly start: StartKind;
-  /** It is kept for a later restart, so its start reads the secrets again. */
+  /** The activation is a spare for a later restart, so its start reads the secrets again. */
   readonly ahead?: true;
-  /** Ports already promised to living activations of the fleet. */
+  /** Ports already assigned to the fleet's live activations. */
   readonly takenPorts: readonly number[];
 }
 
@@ -37,7 +39,7 @@ export interface LaunchRequest {
   readonly release: Digest;
   readonly launch: LaunchContract;
   readonly state: StateContract | null;
-  /** `gated`: the launcher is started; it becomes the program when the grant reaches it. */
+  /** `gated`: starts the launcher, which becomes the program when it receives the grant. */
   readonly start: StartKind;
 }
 
@@ -50,18 +52,18 @@ export interface RehearsalRequest {
   readonly state: StateContract;
   readonly health: HealthContract;
   readonly rehearsal: RehearsalContract;
-  /** A directory whose stores are copied in place of the state's. */
+  /** A directory whose stores are copied instead of the state's. */
   readonly copyOf?: string;
 }
 
 export type StopAnswer =
-  /** Every process of the tree was seen gone; `proof` says how. */
+  /** Every process of the tree is confirmed gone. `proof` says how. */
   | { readonly kind: 'gone'; readonly proof: 'tree-empty' | 'single-process'; readonly forced: boolean }
-  /** The named process is gone, but nothing proves that no descendant lives. */
+  /** The named process is gone, but a descendant may still be running. */
   | { readonly kind: 'parent-gone' }
   | { readonly kind: 'unknown'; readonly because: string };
 
-/** An exit code, or the signal that ended it; one of the two. */
+/** Either an exit code or the signal that killed the process. */
 export type Exit = {
   readonly code: number | null;
   readonly signal: string | null;
@@ -74,60 +76,67 @@ export type WorkloadEvent = {
 };
 
 /**
- * Starts, finds, observes and stops processes. Every call may be repeated; none takes the caller's word for an
- * identity.
+ * Starts, finds, observes and stops processes. Every call is safe to repeat, and verifies identities instead of
+ * trusting the caller.
  */
 export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> extends Partial<CompanionPort> {
-  /** Left out: it proves ends and gates, and nothing survives a reboot. */
+  /** If omitted, the driver proves exits and supports gates, and no program survives a reboot. */
   readonly capabilities?: WorkloadCapabilities;
   /**
-   * Makes the activation directory with keys, documents and secrets, and picks a port. A repeat returns the first
-   * answer.
+   * Creates the activation directory with keys, documents and secrets, and picks a port. A repeat returns the first
+   * result.
    */
   mint(request: MintRequest): Promise<Outcome<Activation>>;
-  /** Starts the program once per activation: an earlier start is found and returned, never doubled. */
+  /** Starts the program once per activation. A repeat finds and returns the earlier start. */
   start(request: LaunchRequest): Promise<Outcome<Handle>>;
   /**
-   * Runs the program on a copy of its state until its probe reads well, then ends it. The state itself is only read.
-   * Whatever was begun is gone when it answers, also what a rehearsal that a crash cut off has left. Refused as
-   * `rehearsal-failed` with the last probe and log lines, as `rehearsal-too-large` when the copy would pass its limit.
-   * Once `signal` is aborted its answer is not listened to any more, and it ends as soon as it can.
+   * Runs the program on a copy of its state until its probe passes, then stops it. The state itself is only read.
+   * Cleans up before returning, including leftovers of a rehearsal that a crash interrupted. Refused as
+   * `rehearsal-failed` with the last probe and log lines, or as `rehearsal-too-large` if the copy would exceed its
+   * limit. Once `signal` is aborted, it stops as soon as it can and its result is ignored.
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>>;
-  /** A warning for each SQLite database of a running program that has no state. It looks for a second at most. */
+  /** A warning for each SQLite database of a running program that declares no state. Searches for at most a second. */
   strayDatabases?(
     request: Pick<LaunchRequest, 'target' | 'release' | 'launch'>,
     activation: string,
   ): Promise<readonly string[]>;
-  /** Whether their sources hold other secrets now than the activation was given; absent: nobody knows. */
+  /**
+   * Whether the secrets at their sources differ from those that the activation was given. Absent if that is unknown.
+   */
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
   find(target: string, activation: string): Promise<Evidence<Handle>>;
-  /** The started process was seen to have ended, where `find` cannot rule out a descendant. */
+  /** True if the started process is confirmed to have exited, even when `find` cannot rule out a descendant. */
   isParentGone?(target: string, activation: string): Promise<boolean>;
   /**
-   * Every launch of the target of which a process may still run, by what the driver itself keeps of its launches,
-   * whatever any record knows. One that cannot be judged is among them (I10).
+   * Every launch of the target that may still have a running process. Uses the driver's own bookkeeping, not the
+   * records. Includes launches whose state cannot be determined (I10).
    */
   running(target: string): Promise<Evidence<readonly RunningLaunch[]>>;
   /** The launches of all targets that the driver keeps, running or not, in one reading. */
   launched?(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>>;
-  /** Identity checked, then what runs; `absent` when this exact process is gone. */
+  /** Checks the process's identity, then observes what it runs. `absent` if this exact process is gone. */
   observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
-  /** How the manager of a program differs from what Idunn started; `unknown` while that manager is away. */
+  /**
+   * How the process manager's view of a program differs from what Idunn started. `unknown` while the manager is
+   * unreachable.
+   */
   disagreement?(handle: Handle): Promise<Evidence<string>>;
-  /** Asks the tree to end, waits `graceMs`, kills it, and answers what was then seen. */
+  /** Asks the process tree to exit, waits `graceMs`, kills it, and returns what was then observed. */
   stop(handle: Handle, graceMs: number): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */
   retire(target: string, activation: string): Promise<void>;
-  /** The last lines of the activation's log, or of a companion's, secrets never among them. */
+  /** The last lines of the activation's log, or of a companion's. They never contain secrets. */
   logTail(target: string, activation: string, lines: number, process?: string): Promise<readonly string[]>;
-  /** How the activation's process ended; `null` while it lives, and where another daemon had started it. */
+  /** How the activation's process exited. `null` while it runs, or if another daemon started it. */
   lastExit(activation: string): Promise<Exit | null>;
-  /** Watches a (perhaps re-adopted) process: one `died` event when it has ended. */
+  /** Watches a process, which may be a re-adopted one. Emits one `died` event when it exits. */
   watch(handle: Handle): void;
   subscribe(listener: (event: WorkloadEvent) => void): void;
 }
 
-/** With `warnings` it has passed too, and found what the operator should know, as a database outside the stores. */
+/**
+ * A result with `warnings` is also a pass. It reports findings for the operator, such as a database outside the stores.
+ */
 export type RehearsalPass = 'passed' | { readonly warnings: readonly string[] };

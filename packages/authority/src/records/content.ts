@@ -7,7 +7,7 @@ import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './wor
 const named = <T extends { readonly schema: string }>(schema: T['schema']) =>
   z.custom<T>((value) => typeof value === 'object' && value !== null && 'schema' in value && value.schema === schema);
 
-/** A plan under its own digest: the bytes prove themselves, so their shape is the release room's alone. */
+/** A plan stored under its digest. The digest verifies the content, so only the release package defines its shape. */
 export const planRecordSchema = z
   .strictObject({
     schema: z.literal('idunn.plan-record/v1'),

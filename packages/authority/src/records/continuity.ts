@@ -1,15 +1,15 @@
 import { z } from 'zod';
 import { incarnationSchema, momentSchema, nameSchema, refusalSchema } from './words.ts';
 
-/** Charged attempts that are remembered: enough to tell whether an hour saw too many. */
+/** How many charged attempts are remembered. This is enough to detect too many within an hour. */
 export const CHARGED_LIMIT = 6;
 /**
- * Activations of restarts, and those that they took the place of, are remembered, so that what one of them left
- * projected is demoted by its own name.
+ * How many activations are remembered that restarts issued or replaced. If the observer still shows one as current,
+ * Idunn demotes it by its id.
  */
 export const ISSUED_LIMIT = 16;
 
-/** The last end of one companion; `streak` counts the runs in a row that did not last. */
+/** The last exit of one companion. `streak` counts the consecutive short runs. */
 const companionEndSchema = z.strictObject({
   name: nameSchema,
   run: z.int().positive(),
@@ -19,36 +19,38 @@ const companionEndSchema = z.strictObject({
 });
 export type CompanionEnd = z.infer<typeof companionEndSchema>;
 
-/** Continuity's own record of one target. When the next attempt is due follows from nothing else (I9). */
+/** Continuity's record of one target. This record alone determines when the next attempt is due (I9). */
 export const continuitySchema = z.strictObject({
   schema: z.literal('idunn.continuity/v1'),
   target: nameSchema,
   /** Charged attempts since the last long run. */
   streak: z.int().nonnegative(),
-  /** The activation whose run was already judged: a long one forgives the streak once, when it is found dead. */
+  /** The activation whose run was already assessed. A long run resets the streak once, when it is found dead. */
   assessed: nameSchema.nullable(),
-  /** When it was first found dead with the target free; the wait counts from here. */
+  /** When the process was first found dead while the target was free. The back-off counts from here. */
   anchor: momentSchema.nullable(),
   charged: z.array(momentSchema).max(CHARGED_LIMIT).readonly(),
-  /** The admission that was brought back after a reboot without charge, or the restore after which it was. */
+  /** The admission that got an uncharged restart after a reboot, or the restore after which that happened. */
   broughtBack: nameSchema.nullable(),
-  /** Why the observer refused to demote what is projected; until it does nothing is launched. */
+  /** Why the observer refused to demote its current activation. Nothing is launched until it does. */
   deferral: refusalSchema.nullable(),
-  /** Activations that restarts of this target issued or took the place of, the newest last. */
+  /** Activations that restarts of this target issued or replaced, newest last. */
   issued: z.array(nameSchema).max(ISSUED_LIMIT).readonly(),
-  /** An activation whose credential was minted ahead; never one that these records know to have been launched. */
+  /** An activation whose credential was minted in advance. Never one that these records show as launched. */
   spare: z
     .strictObject({
       activation: nameSchema,
       incarnation: incarnationSchema,
       bootId: nameSchema,
-      /** Where there are secrets: the activation that ran when it was minted. */
+      /** For a target with secrets: the activation that was running when the spare was minted. */
       beside: z.exactOptional(nameSchema),
-      /** It goes, and is not launched any more: another release is admitted, or newer records launched it. */
+      /**
+       * The spare is being retired and will not be launched: another release is admitted, or newer records launched it.
+       */
       leaving: z.exactOptional(z.literal(true)),
     })
     .nullable(),
-  /** Counts only while this activation is on duty. */
+  /** Valid only while this activation is on duty. */
   companions: z.exactOptional(z.strictObject({ activation: nameSchema, ends: z.array(companionEndSchema).readonly() })),
 });
 export type ContinuityRecord = z.infer<typeof continuitySchema>;

@@ -3,7 +3,7 @@ import { heldReceiptSchema } from './proof.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { epochSchema, momentSchema, nameSchema } from './words.ts';
 
-/** Who the lease row names, under which epoch. */
+/** The holder and the epoch in the lease row. */
 export const leasePositionSchema = z.strictObject({ epoch: epochSchema, activation: nameSchema.nullable() });
 export type LeasePosition = z.infer<typeof leasePositionSchema>;
 
@@ -12,8 +12,8 @@ export const moveSchema = z.strictObject({ from: leasePositionSchema, to: leaseP
 export type LeaseMove = z.infer<typeof moveSchema>;
 
 /**
- * The handover intent: one durable record that covers fence, grant and publication. Where the handover stands is never
- * written here; the lease row says it. The way back is the same handover in the other direction.
+ * The handover intent: one durable record that covers fence, grant and publication. Progress is never written here,
+ * because the lease row shows it. A rollback is the same handover in the other direction.
  */
 export const handoverSchema = z.strictObject({
   direction: z.enum(['forward', 'back']),
@@ -23,23 +23,25 @@ export const handoverSchema = z.strictObject({
   /** Launches of the successor that ended inside this handover. */
   spent: z.array(nameSchema).max(64).readonly(),
   relaunches: z.int().nonnegative(),
-  /** When the launch at hand was made current inside this handover: from then on its first word is waited for. */
+  /** When the current launch became current during this handover. The wait for its first presence starts then. */
   launchedAt: momentSchema.exactOptional(),
-  /** The last of those that the row named: while the next one is launched, it is what holds the lease. */
+  /** The last spent launch that the row named. It holds the lease while the next one is launched. */
   held: replicaSchema.exactOptional(),
-  /** What the handover displaces, the one that writes first. */
+  /** The replicas that the handover displaces. The writer comes first. */
   predecessors: z.array(replicaSchema).max(8).readonly(),
   /** `null` for a target without state. */
   move: moveSchema.nullable(),
-  /** The row as it stood at the intent; while it still reads so, nothing is fenced. */
+  /** The row at the time of the intent. Nothing is fenced while the row is unchanged. */
   origin: leasePositionSchema.nullable(),
   /** Activations that read the nonce back through their own connections and signed it. */
   echoed: z.array(nameSchema).max(64).readonly(),
-  /** A migration lies between fence and grant: the predecessors end before it, and the successor starts after it. */
+  /** A migration runs between fence and grant. The predecessors exit before it, and the successor starts after it. */
   migrates: z.literal(true).exactOptional(),
-  /** As the transaction's: the predecessors end before the successor starts, whatever their plans allow. */
+  /**
+   * Copied from the transaction: the predecessors exit before the successor starts, even if their plans allow overlap.
+   */
   stopsFirst: z.literal(true).exactOptional(),
-  /** The Ready receipt that the route was published on, once that is recorded. */
+  /** The Ready receipt that allowed the route's publication, once that is recorded. */
   receipt: heldReceiptSchema.nullable().exactOptional(),
 });
 export type Handover = z.infer<typeof handoverSchema>;

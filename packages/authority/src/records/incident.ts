@@ -3,8 +3,8 @@ import { INCIDENT_CODES } from '../model/incident-code.ts';
 import { momentSchema, nameSchema } from './words.ts';
 
 /**
- * An incident that is open, or that is over and whose end was not told to everybody yet. It goes with that; the history
- * keeps when it opened and closed.
+ * An incident that is open, or that has closed but whose closing has not reached every notifier. The record is then
+ * deleted. The history keeps when it opened and closed.
  */
 export const incidentSchema = z.strictObject({
   schema: z.literal('idunn.incident/v1'),
@@ -13,12 +13,12 @@ export const incidentSchema = z.strictObject({
   code: z.enum(INCIDENT_CODES),
   detail: z.string().max(65_536),
   openedAt: momentSchema,
-  /** The notifiers were told that it opened, as many as there were. */
+  /** True once every notifier, if there are any, has received its opening. */
   told: z.boolean(),
-  /** Left out while it is open. */
+  /** Absent while the incident is open. */
   closedAt: z.exactOptional(momentSchema),
 });
 export type IncidentRecord = z.infer<typeof incidentSchema>;
 
-/** One cause is one incident, however often it is looked at; one that is over is kept under its own id. */
+/** One cause has one incident, however often it is observed. A closed incident is stored under its own id. */
 export const incidentKey = (target: string, code: string): string => `${target}:${code}`;

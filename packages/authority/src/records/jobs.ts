@@ -1,15 +1,15 @@
 import { z } from 'zod';
 import { momentSchema, nameSchema, requesterShape } from './words.ts';
 
-/** Ended attempts that are kept for each job. The history has them all. */
+/** How many ended attempts are kept for each job. The history has all of them. */
 export const RECENT_LIMIT = 5;
 
-/** A run keeps its id when it is made up. */
+/** A run keeps its id across retries. */
 const runShape = { run: nameSchema, attempt: z.int().min(1), ...requesterShape };
 
 const waitingSchema = z.strictObject({
   ...runShape,
-  /** When it was asked for, or when the attempt before it ended. */
+  /** When the run was requested, or when the previous attempt ended. */
   since: momentSchema,
 });
 export type WaitingRun = z.infer<typeof waitingSchema>;
@@ -20,7 +20,7 @@ const runningSchema = z.strictObject({
   activation: nameSchema,
   since: momentSchema,
   timeoutMs: z.int(),
-  /** Why Idunn ends it; written before the stop. */
+  /** Why Idunn is stopping the run. Written before the stop. */
   stopping: z.enum(['timed-out', 'replaced']).nullable(),
 });
 export type RunningRun = z.infer<typeof runningSchema>;
@@ -28,7 +28,7 @@ export type RunningRun = z.infer<typeof runningSchema>;
 const endedSchema = z.strictObject({
   ...runShape,
   startedAtMs: z.number(),
-  /** `null`: nobody saw it end. */
+  /** `null` if the run's end was not observed. */
   durationMs: z.number().nullable(),
   outcome: z.enum(['succeeded', 'failed', 'timed-out', 'replaced', 'cut-off', 'unknown']),
   detail: z.string().max(1_024),
@@ -38,13 +38,13 @@ export type EndedRun = z.infer<typeof endedSchema>;
 const jobSchema = z.strictObject({
   job: nameSchema,
   schedule: z.strictObject({ cron: nameSchema, timeZone: nameSchema }),
-  /** Times of the schedule up to here, by the wall clock, need no further run. */
+  /** Scheduled times up to this wall-clock time need no further run. */
   handledUntilMs: z.number(),
   waiting: waitingSchema.nullable(),
   running: runningSchema.nullable(),
   /** The newest first. */
   recent: z.array(endedSchema).max(RECENT_LIMIT).readonly(),
-  /** What went wrong last; it stays until a run succeeds. */
+  /** The last failure. It stays until a run succeeds. */
   failure: z.string().max(2_048).nullable(),
 });
 export type JobState = z.infer<typeof jobSchema>;

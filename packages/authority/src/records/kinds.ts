@@ -39,7 +39,7 @@ export type KindName = keyof typeof kinds;
 type Schemas<K extends KindName> = (typeof kinds)[K]['schemas'];
 export type RecordOf<K extends KindName> = z.infer<Extract<Schemas<K>[keyof Schemas<K>], z.ZodType>>;
 
-/** Every record kind of this room, with each version that a reader still knows; what the store is opened with. */
+/** Every record kind of this package, with each version that can still be read. The store is opened with this list. */
 export const RECORD_KINDS: readonly RecordKind[] = Object.entries(kinds).map(([kind, { space, schemas }]) => ({
   space,
   kind,

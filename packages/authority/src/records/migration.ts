@@ -3,28 +3,28 @@ import { digestSchema, epochSchema, nameSchema, refusalSchema } from './words.ts
 
 const pathSchema = z.string().min(1).max(4_096);
 
-/** A change of the state has begun, and no build was admitted on it yet. Only builds that fit may start. */
+/** A change of the state has begun, and no build has been admitted on it yet. Only compatible builds may start. */
 export const cutSchema = z.strictObject({
   transaction: nameSchema,
   from: nameSchema,
   to: nameSchema,
   /** Holds the state as it was at the fence. */
   backup: pathSchema,
-  /** The plan that served then, and so opens the backup. */
+  /** The plan that was serving at the fence, and so can open the backup. */
   plan: digestSchema.nullable(),
   /** The change is complete; otherwise the state may be half migrated. */
   whole: z.boolean(),
-  /** Programs between two schemas have begun and not ended. They never run on their own result. */
+  /** One-time migration programs have started and not finished. They never run again on their own output. */
   once: z.literal(true).exactOptional(),
-  /** Idunn has given up: what is where, and what leads on. */
+  /** Set once Idunn has given up. Says where the state and its backup are, and how to recover. */
   why: refusalSchema.exactOptional(),
 });
 export type OpenCut = z.infer<typeof cutSchema>;
 
-/** The schemas that migrations have left behind, and the one that they led to. */
+/** The schemas that migrations have moved away from, and the one that they reached. */
 export const migratedSchema = z.strictObject({ left: z.array(nameSchema).max(64).readonly(), to: nameSchema });
 
-/** What people are told of a deployment's migration. */
+/** The view of a deployment's migration that is shown to users. */
 export const migrationViewSchema = z.strictObject({
   kind: z.enum(['migrate', 'fresh-root']),
   from: nameSchema,
@@ -32,7 +32,7 @@ export const migrationViewSchema = z.strictObject({
   reversible: z.boolean(),
   /** Only the recipe's release command runs. */
   releaseCommand: z.literal(true).exactOptional(),
-  /** The last one that was completed. `proven`: the candidate was Ready, and may have had traffic. */
+  /** The last completed step. `proven`: the candidate was Ready, and may have had traffic. */
   step: z.enum(['planned', 'rehearsed', 'backed-up', 'ran', 'migrated', 'proven', 'restored']),
   expectedGapMs: z.number().nullable(),
   tookMs: z.number().nullable(),
@@ -42,12 +42,12 @@ export type MigrationView = z.infer<typeof migrationViewSchema>;
 
 export const migrationSchema = z.strictObject({
   ...migrationViewSchema.shape,
-  /** Places in the plan's migrations, in the order in which they run. */
+  /** Indexes into the plan's migrations, in run order. */
   migrations: z.array(z.int().nonnegative()).readonly(),
   /** The epoch of the single-use grant, durable with the handover's intent (I6). */
   epoch: epochSchema.exactOptional(),
   digest: nameSchema.exactOptional(),
-  /** The target's cut before this one; it holds again if this backup comes back. */
+  /** The target's previous cut. It applies again if this backup is restored. */
   earlier: cutSchema.exactOptional(),
   /** The deployment is being undone. */
   failure: refusalSchema.exactOptional(),
@@ -61,7 +61,7 @@ export type Migration = z.infer<typeof migrationSchema>;
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};
   const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier } = migration;
-  // A backup of a half-migrated state is no way back.
+  // A backup of a half-migrated state is useless for recovery, so show the earlier backup.
   const backup = earlier?.whole === false ? earlier.backup : migration.backup;
   const command = migration.releaseCommand === true ? ({ releaseCommand: true } as const) : {};
   return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup } };

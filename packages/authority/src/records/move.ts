@@ -6,7 +6,7 @@ export const leaveRequestSchema = z.strictObject({ kind: z.literal('leave') });
 
 const arrivalShape = {
   stamp: z.int().min(1),
-  /** The data holds all that was committed before then, by the wall clock of the last home. */
+  /** The data includes everything committed before this time, by the previous home's wall clock. */
   dataUntilMs: z.exactOptional(z.number()),
 };
 
@@ -19,7 +19,7 @@ export const arriveRequestSchema = z.strictObject({
 });
 export type ArriveRequest = z.infer<typeof arriveRequestSchema>;
 
-/** What the region asks of this machine. No operator can. */
+/** A request from the region to this machine. An operator cannot send one. */
 export type MoveRequest = z.infer<typeof leaveRequestSchema> | ArriveRequest;
 
 export const isMove = <R extends { readonly kind: string }>(request: R): request is R & MoveRequest =>

@@ -6,13 +6,13 @@ import { scaleRequestSchema } from './scale.ts';
 import { rollbackRequestSchema, upRequestSchema } from './up.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
-/** The durable answer to one command (I12). Its generation is the state version that it was accepted at. */
+/** The durable receipt of one command (I12). Its generation is the state version at which it was accepted. */
 export const operationSchema = z.strictObject({
   schema: z.literal('idunn.operation/v1'),
   operation: nameSchema,
   target: nameSchema,
   ...requesterShape,
-  /** The normalized request; another one under the same id is a conflict. */
+  /** The normalized request. A different request with the same id is a conflict. */
   request: z.discriminatedUnion('kind', [
     upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
@@ -26,7 +26,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
   expect: z.exactOptional(preconditionsSchema),
-  /** With `expect`: the generation that the accepting commit left. */
+  /** Set with `expect`: the generation after the commit that accepted the command. */
   result: z.exactOptional(z.strictObject({ generation: z.int().nonnegative() })),
   transaction: nameSchema,
   ahead: z
@@ -37,12 +37,12 @@ export const operationSchema = z.strictObject({
 });
 export type OperationRecord = z.infer<typeof operationSchema>;
 
-/** The operator's typed consent to take over the state of another fleet; spent by the handover intent that uses it. */
+/** The operator's typed consent to take over another fleet's state. The handover intent that uses it deletes it. */
 export const takeoverSchema = z.strictObject({
   schema: z.literal('idunn.takeover/v1'),
   target: nameSchema,
   ...requesterShape,
-  /** The foreign claim as it was read; another one needs another consent. */
+  /** The foreign claim as it was read. A different claim needs a new consent. */
   claim: z.strictObject({ fleet: nameSchema, target: nameSchema, stateId: nameSchema, highestEpoch: epochSchema }),
   transaction: nameSchema,
   at: momentSchema,
@@ -50,22 +50,22 @@ export const takeoverSchema = z.strictObject({
 export type TakeoverRecord = z.infer<typeof takeoverSchema>;
 
 /**
- * Whoever stood in a target's way and no record knew, ended and seen gone by an operator's takeover: from then on it
- * counts as a launch of ours, held to the same proof that nothing of it lives (I1).
+ * An unrecorded activation that blocked a target, which an operator's takeover stopped and confirmed gone. It then
+ * counts as one of Idunn's own launches, and needs the same proof that none of its processes runs (I1).
  */
 export const setAsideSchema = z.strictObject({
   schema: z.literal('idunn.set-aside/v1'),
   activation: nameSchema,
   target: nameSchema,
   ...requesterShape,
-  /** Under which the lease row named it; `null` for one that only ran. */
+  /** The epoch under which the lease row named it. `null` if it ran without the lease. */
   epoch: epochSchema.nullable(),
   transaction: nameSchema,
   at: momentSchema,
 });
 export type SetAsideRecord = z.infer<typeof setAsideSchema>;
 
-/** One launch that this authority ever issued: a row that names another one names a stranger. */
+/** One launch that this authority issued. A lease holder without such a record is unknown to Idunn. */
 export const activationSchema = z.strictObject({
   schema: z.literal('idunn.issued-activation/v1'),
   activation: nameSchema,

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 
-/** What a requester saw: the generation of the record that the command is about (0: none), and the state version. */
+/**
+ * What the requester saw: the generation of the record that the command concerns (0 for none), and the state version.
+ */
 export const preconditionsSchema = z.strictObject({
   generation: z.int().nonnegative(),
   stateVersion: z.int().nonnegative(),
@@ -8,9 +10,11 @@ export const preconditionsSchema = z.strictObject({
 export type Preconditions = Readonly<z.infer<typeof preconditionsSchema>>;
 
 export interface WithPreconditions {
-  /** The command is accepted only in a commit that finds both. They are part of what a repeat must equal. */
+  /**
+   * The command is accepted only by a commit in which both values match. A repeated command must have the same values.
+   */
   readonly expect?: Preconditions;
 }
 
-/** Only the preconditions, out of a command or a record that holds more. */
+/** Extracts the preconditions from a command or a record. */
 export const expectIn = ({ expect }: WithPreconditions): WithPreconditions => (expect === undefined ? {} : { expect });

@@ -2,20 +2,20 @@ import { digestJson, envelopeSchema } from '@idunn/kernel';
 import { z } from 'zod';
 import { epochSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
 
-/** A receipt as the daemon heard it; bound to one launch and epoch. */
+/** A Ready receipt as the daemon received it, bound to one launch and epoch. */
 export const heldReceiptSchema = z.strictObject({
   receipt: nameSchema,
   activation: nameSchema,
   epoch: epochSchema.nullable(),
-  /** Of the presence that the receipt rests on. */
+  /** The sequence number of the presence that the receipt is based on. */
   sequence: z.int().nonnegative(),
   observedAtMs: z.number(),
   envelope: envelopeSchema.exactOptional(),
 });
 
 /**
- * The Ready receipt that an activation was admitted on, kept for good: what the observer said then does not expire
- * because its speaker goes, and it proves itself by its signature (I4).
+ * The Ready receipt on which an activation was admitted, kept permanently. Its signature keeps it valid even after the
+ * observer is gone (I4).
  */
 export const readyProofSchema = z
   .strictObject({
@@ -24,10 +24,13 @@ export const readyProofSchema = z
     target: nameSchema,
     incarnation: incarnationSchema,
     epoch: epochSchema.nullable(),
-    /** The presence that the receipt rests on. */
+    /** The sequence number of the presence that the receipt is based on. */
     presenceSequence: z.int().nonnegative(),
     receipt: nameSchema,
-    /** As the observer signed it; `null` where only its digest was told: at the bootstrap, or over a reconnection. */
+    /**
+     * The envelope as the observer signed it. `null` if only its digest was received, at bootstrap or after a
+     * reconnection.
+     */
     envelope: envelopeSchema.nullable(),
     transaction: nameSchema,
     at: momentSchema,

@@ -8,9 +8,9 @@ export const RECEIPT_LIMIT = 256;
 export const receiptsSchema = z.strictObject({
   schema: z.literal('idunn.receipts/v1'),
   target: nameSchema,
-  /** Rising. */
+  /** In ascending order. */
   kept: z.array(nameSchema).max(RECEIPT_LIMIT).readonly(),
-  /** The greatest id that was let go; `null` while none was. */
+  /** The greatest evicted id. `null` if none was evicted. */
   evicted: nameSchema.nullable(),
 });
 export type ReceiptsRecord = z.infer<typeof receiptsSchema>;
@@ -23,13 +23,13 @@ export const noReceipts = (target: string): ReceiptsRecord => ({
 });
 
 /**
- * Whether an id without a receipt may have been run: at or below the greatest evicted one it is never run again (I12).
- * The order is the id's own; no clock of ours is asked. Below everything kept, a full record has no room for it either.
+ * Whether an id without a receipt may already have run. An id at or below the greatest evicted one never runs again
+ * (I12). Ids are compared as text, without any clock. A full record also has no room for an id below all kept ones.
  */
 export const isPastKeeping = ({ kept, evicted }: ReceiptsRecord, operation: string): boolean =>
   (evicted !== null && operation <= evicted) || (kept.length >= RECEIPT_LIMIT && operation < (kept[0] ?? ''));
 
-/** The receipts with one more, which is not past keeping; `dropped` names the one that has to go for it. */
+/** Adds a receipt that is not past keeping. `dropped` is the receipt that was evicted to make room. */
 export function withReceipt(
   receipts: ReceiptsRecord,
   operation: string,

@@ -2,7 +2,7 @@ import type { Digest } from '@idunn/kernel';
 import { z } from 'zod';
 import { digestSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
-/** The life of one build. It has no field `target`, so the removal of a target leaves it. */
+/** The lifecycle of one build. It has no `target` field, so removing a target does not delete it. */
 export const releaseSchema = z.strictObject({
   schema: z.literal('idunn.release/v1'),
   build: digestSchema,
@@ -11,12 +11,12 @@ export const releaseSchema = z.strictObject({
   package: digestSchema.exactOptional(),
   /** The target that had it first. */
   sealedFor: nameSchema,
-  /** Who gave it its state, and when. */
+  /** Who set its state, and when. */
   ...requesterShape,
   at: momentSchema,
   /**
-   * Of a retired build: it is revoked once no target serves it. The ids of the rollbacks follow from `operation`.
-   * `failure`: one of them failed, and Idunn has given up.
+   * Set on a retired build that will be revoked once no target serves it. The rollbacks' ids are derived from
+   * `operation`. `failure`: one rollback failed, and Idunn has given up.
    */
   replacing: z.strictObject({ operation: nameSchema, failure: refusalSchema.exactOptional() }).exactOptional(),
 });

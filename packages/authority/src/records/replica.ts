@@ -35,7 +35,10 @@ const issued = { id: nameSchema };
 const minted = { ...issued, document: activationDocumentSchema };
 const observed = { ...minted, handle: handleSchema, observed: observedRuntimeSchema };
 
-/** One launch, from its id to the moment its activation is current. Each step knows exactly what came before it. */
+/**
+ * One launch, from the issuing of its id until its activation is current. Each step carries the data of all earlier
+ * steps.
+ */
 export const launchSchema = z.discriminatedUnion('step', [
   z.strictObject({ step: z.literal('issued'), ...issued }),
   z.strictObject({ step: z.literal('minted'), ...minted }),
@@ -45,14 +48,17 @@ export const launchSchema = z.discriminatedUnion('step', [
 export type Launch = z.infer<typeof launchSchema>;
 export type ObservedLaunch = Extract<Launch, { step: 'observed' | 'current' }>;
 
-/** An incarnation and the process that carries it. `epoch` is the lease it was granted, `null` without state. */
+/** An incarnation and the process that runs it. `epoch` is the epoch of its lease, or `null` without state. */
 export const replicaSchema = z.strictObject({
   ...deployableSchema.shape,
   document: activationDocumentSchema,
   handle: handleSchema,
   observed: observedRuntimeSchema,
   epoch: epochSchema.nullable(),
-  /** It read the nonce back through its own connections when it took the lease: the epoch fences what is left of it. */
+  /**
+   * The process read the nonce back through its own connections when it took the lease, so the epoch fences whatever
+   * remains of it.
+   */
   echoed: z.boolean(),
 });
 export type Replica = z.infer<typeof replicaSchema>;
@@ -79,7 +85,7 @@ export const replicaOf = (
   echoed,
 });
 
-/** A replica without what a record keeps beside it. */
+/** A replica without the extra fields that a record stores with it. */
 export const bareReplica = (replica: Replica): Replica => ({
   ...deployableOf(replica),
   document: replica.document,
@@ -89,7 +95,7 @@ export const bareReplica = (replica: Replica): Replica => ({
   echoed: replica.echoed,
 });
 
-/** A replica as the end of its launch, for a way back that continues with the same process. */
+/** A replica as the last step of its launch, for a rollback that continues with the same process. */
 export const launchOf = (replica: Replica): ObservedLaunch => ({
   step: 'current',
   id: replica.document.activation,

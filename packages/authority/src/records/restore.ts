@@ -5,10 +5,10 @@ export const restoreRequestSchema = z.strictObject({ kind: z.literal('restore'),
 
 /** The intent of a restore, durable before any process stops (I6). */
 export const restoreIntentSchema = z.strictObject({
-  /** Of the content that was verified. */
+  /** The digest of the verified content. */
   digest: nameSchema,
   stateSchema: z.string(),
-  /** Of the new lease rows. */
+  /** The epoch of the new lease rows. */
   epoch: epochSchema,
   /** The claim of another owner that the operator has taken over. */
   over: z

@@ -10,7 +10,7 @@ const count = z.int().nonnegative();
 const part = z.number().nullable();
 const buildSchema = z.strictObject({ incarnation: incarnationSchema, build: digestSchema, revision: nameSchema });
 
-/** What one side did in a window. `success` and `p95Ms` are `null` without an answer. */
+/** One side's results in a window. `success` and `p95Ms` are `null` without a response. */
 const countsSchema = z.strictObject({
   requests: count,
   good: count,
@@ -30,7 +30,7 @@ const decisionSchema = z.strictObject({
   verdict: z.enum(['pass', 'broken', 'too-few', 'void', 'advanced', 'paused', 'resumed']),
   because: z.string().max(4_096),
   window: count,
-  /** Absent where no count was at hand. */
+  /** Absent if no counts were available. */
   counts: z.exactOptional(z.strictObject({ candidate: countsSchema, incumbent: countsSchema })),
   /** The operator and the operation; absent where Idunn decided. */
   by: z.exactOptional(nameSchema),
@@ -39,7 +39,7 @@ const decisionSchema = z.strictObject({
 });
 export type RolloutDecision = z.infer<typeof decisionSchema>;
 
-/** The stages of one deployment, under the id of its transaction. How it ended follows from that transaction. */
+/** The stages of one deployment, stored under its transaction's id. That transaction shows how the rollout ended. */
 export const rolloutSchema = z.strictObject({
   schema: z.literal('idunn.rollout/v1'),
   transaction: nameSchema,
@@ -48,7 +48,7 @@ export const rolloutSchema = z.strictObject({
   /** `activation`: the process that is judged. */
   candidate: z.strictObject({ ...buildSchema.shape, activation: nameSchema }),
   policy: z.strictObject({ name: nameSchema, digest: digestSchema }),
-  /** As the policy had them when the rollout began. */
+  /** The policy's rules when the rollout began. */
   rules: z.strictObject({
     by: nameSchema,
     stages: z
@@ -66,13 +66,16 @@ export const rolloutSchema = z.strictObject({
   stage: count,
   /** The candidate's part of the traffic, in per cent. */
   share: z.number(),
-  /** Rises whenever the counts begin anew. */
+  /** Incremented whenever the counts are reset. */
   window: count,
   /** Windows of this stage that ended without a verdict. */
   undecided: count,
   /** Present while it is paused. `stalled`: Idunn paused it, and an incident is open. */
   pause: z.exactOptional(z.strictObject({ because: z.string().max(4_096), stalled: z.boolean() })),
-  /** An operator's `advance` that has yet to pass its checks. `to` is a stage, or one more for the handover. */
+  /**
+   * An operator's `advance` that has not passed its checks yet. `to` is a stage, or the last stage plus one for the
+   * handover.
+   */
   advance: z.exactOptional(z.strictObject({ to: count, by: nameSchema, operation: nameSchema })),
   decisions: z.array(decisionSchema).max(DECISION_LIMIT).readonly(),
   begunAt: momentSchema,

@@ -28,7 +28,10 @@ export const flippingSchema = z.strictObject({
   ...provenance,
 });
 
-/** The last flip to one directory. `unfinished`: why Idunn gave it up; the link may name the directory or not. */
+/**
+ * The last flip to one directory. `unfinished`: why Idunn abandoned it. The link may or may not point to the directory
+ * then.
+ */
 export const flipSchema = z.strictObject({
   ...siteSchema.shape,
   ...provenance,

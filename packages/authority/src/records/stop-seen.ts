@@ -1,15 +1,15 @@
 import { z } from 'zod';
 import { digestSchema, momentSchema, nameSchema } from './words.ts';
 
-/** A freeze or hold as it was last seen: what a later look differs from is a change for the history. */
+/** A freeze or hold as it was last seen. Any later difference is recorded in the history as a change. */
 export const stopSeenSchema = z.strictObject({
   schema: z.literal('idunn.stop-seen/v1'),
   kind: z.enum(['freeze', 'hold']),
   target: nameSchema,
-  /** The login that the binding names; `null`: the fleet's own. */
+  /** The steward's login as the binding names it. `null` for the fleet's own stop. */
   steward: nameSchema.nullable(),
   state: z.enum(['engaged', 'clear', 'unreadable']),
-  /** Digest of the record's exact bytes, and the verbs that it counted; `null` of one that cannot be read. */
+  /** The digest of the record's exact bytes, and its sequence number. Both are `null` for an unreadable record. */
   record: digestSchema.nullable(),
   sequence: z.int().positive().nullable(),
   seenAt: momentSchema,

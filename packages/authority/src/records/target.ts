@@ -7,11 +7,11 @@ import { scaleSchema } from './scale.ts';
 import { flipSchema, type SiteFlip } from './site.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
-/** Commands that may wait behind the one at work, per target. */
+/** How many commands may wait behind the running one, per target. */
 export const QUEUE_LIMIT = 16;
-/** Places in the queue that only moves may take, so that a full queue keeps no service from leaving. */
+/** Queue slots reserved for moves, so that a full queue never keeps a service from leaving. */
 export const MOVE_ROOM = 3;
-/** Displaced processes that may still be leaving while the next deployment goes on. */
+/** How many displaced processes may still be draining while the next deployment proceeds. */
 export const DRAINING_LIMIT = 4;
 /** Releases remembered per target for retention; the binding's `retain` narrows it. */
 export const RETAINED_LIMIT = 64;
@@ -20,7 +20,7 @@ export const admittedSchema = z.strictObject({
   ...replicaSchema.shape,
   transaction: nameSchema,
   admittedAt: momentSchema,
-  /** When this very process was seen to be what lease and route name; a long run forgives earlier restarts. */
+  /** When this process was confirmed to hold the lease and the route. A long run resets the restart back-off. */
   runningSince: momentSchema,
 });
 export type Admitted = z.infer<typeof admittedSchema>;
@@ -30,7 +30,7 @@ const downSchema = z.strictObject({
   last: deployableSchema.nullable(),
   ...requesterShape,
   at: momentSchema,
-  /** The region stopped it, and no operator did. */
+  /** The region stopped the target, not an operator. */
   left: z.exactOptional(z.literal(true)),
 });
 
@@ -46,38 +46,49 @@ export type Admission = z.infer<typeof admissionSchema>;
 
 /** The state that a target has had. */
 const knownStateSchema = z.strictObject({
-  /** Of its marker; `null` where the driver keeps none. Absent if the state is known by its owner claim alone. */
+  /**
+   * The id in its marker, or `null` if the driver keeps no marker. Absent if the state is known only by its owner
+   * claim.
+   */
   id: nameSchema.nullable().exactOptional(),
   /** A region delivered it under this stamp, while the service was down. */
   stamp: epochSchema.exactOptional(),
-  /** Its owner claim has had at least this epoch. One with less lies in an earlier copy. */
+  /** Its owner claim has reached at least this epoch. A claim with a lower epoch belongs to an earlier copy. */
   epoch: epochSchema.exactOptional(),
-  /** Who gave up the state before it, with `--new-state`. */
+  /** Who gave up the previous state with `--new-state`. */
   begun: z.exactOptional(z.strictObject({ transaction: nameSchema, ...requesterShape, at: momentSchema })),
 });
 
-/** The engine's own word about one target. What is desired is the catalogue's. */
+/** The engine's own record of one target. The desired state is stored in the catalogue. */
 export const targetSchema = z.strictObject({
   schema: z.literal('idunn.target/v1'),
   target: nameSchema,
   instance: nameSchema,
-  /** Where it may have processes. */
+  /** The machine on which the target may have processes. */
   machine: nameSchema,
   admitted: admittedSchema.nullable(),
-  /** Holds the lease though it was never admitted: a deployment that neither finished nor could return left it. */
+  /**
+   * A replica that holds the lease but was never admitted. It is left by a deployment that could neither finish nor
+   * roll back.
+   */
   stranded: replicaSchema.nullable(),
   /** Present from `idunn down` until a replica is on duty again. */
   down: downSchema.exactOptional(),
-  /** A deployment from its handover intent on, or a restart from its begin; one compare-and-swap takes the target. */
+  /**
+   * The transaction that has locked the target: a deployment from its handover intent on, or a restart from its
+   * beginning. One compare-and-swap sets it.
+   */
   takenBy: nameSchema.nullable(),
-  /** The restart that continuity has under way, until nothing is left of it or its process is admitted. */
+  /** Continuity's current restart, until it is cleaned up or its process is admitted. */
   restart: nameSchema.nullable(),
-  /** A deployment that is ready to take the target from a restart: one that cannot prove its route gives way. */
+  /**
+   * A deployment that is ready to take the target from a restart. A restart that has not proven its route yields to it.
+   */
   awaitedBy: nameSchema.nullable(),
   /** The newest leave or arrival, while it is in the queue. */
   move: nameSchema.exactOptional(),
   arrival: arrivalSchema.exactOptional(),
-  /** When a restore last ended that had stopped every process. */
+  /** When the last restore ended that had stopped every process. */
   restoredAt: momentSchema.exactOptional(),
   /** Absent before the first admission with a state, and in older records. */
   state: knownStateSchema.exactOptional(),
@@ -89,15 +100,18 @@ export const targetSchema = z.strictObject({
   rollouts: z.exactOptional(z.array(nameSchema).max(ROLLOUT_LIMIT).readonly()),
   /** Why Idunn aborted the newest rollout in its stages. It keeps an incident open until the next command begins. */
   abortedRollout: z.exactOptional(z.string()),
-  /** Waits that the binding set to their default's value when a deployment last read it. Absent until it had any. */
+  /**
+   * The waits that the binding explicitly set to their default value, as of the last deployment. Absent until there are
+   * any.
+   */
   explicitWaits: z.exactOptional(z.array(nameSchema).max(8).readonly()),
-  /** A restart was refused because the release's files had changed. It counts while this activation is on duty. */
+  /** A restart was refused because the release's files had changed. Valid while this activation is on duty. */
   altered: z.strictObject({ activation: nameSchema, detail: z.string() }).exactOptional(),
   /** What an automatic restart did with added files. It keeps an incident open until the next command begins. */
   addedFiles: z.exactOptional(z.string()),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
-  /** Oldest first; the first one is at work. */
+  /** Oldest first. The first one is running. */
   queue: z
     .array(nameSchema)
     .max(QUEUE_LIMIT + 1 + MOVE_ROOM)
@@ -106,16 +120,16 @@ export const targetSchema = z.strictObject({
     .array(nameSchema)
     .max(DRAINING_LIMIT + 1)
     .readonly(),
-  /** Of a static release: the last flip to each directory that is kept, the newest first. */
+  /** For a static release: the last flip to each retained directory, newest first. */
   flips: z.exactOptional(z.array(flipSchema).max(RETAINED_LIMIT).readonly()),
-  /** Releases kept beside the admissions, the latest candidate's first. */
+  /** Releases retained in addition to the admissions. The latest candidate's comes first. */
   retained: z.array(digestSchema).max(RETAINED_LIMIT).readonly(),
   /** The latest first, each release once. Absent in older records, and before the first admission. */
   admissions: z.exactOptional(z.array(admissionSchema).max(RETAINED_LIMIT).readonly()),
 });
 export type TargetRecord = z.infer<typeof targetSchema>;
 
-/** What people ask of a target. */
+/** The state that operators requested for a target. */
 export const desiredSchema = z.strictObject({
   schema: z.literal('idunn.desired/v1'),
   target: nameSchema,
@@ -133,7 +147,7 @@ export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => 
 /** The release on duty, or the one that was on duty when the target was taken down. */
 export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;
 
-/** The flips of a static release, the newest first; none once the target has served as a service since. */
+/** The flips of a static release, newest first. Empty if the target has since served as a service. */
 export const flipsOf = (target: TargetRecord): readonly SiteFlip[] =>
   lastServed(target) === null ? (target.flips ?? []) : [];
 
@@ -141,7 +155,7 @@ export const flipsOf = (target: TargetRecord): readonly SiteFlip[] =>
 export const servedSite = (target: TargetRecord): SiteFlip | null =>
   target.down === undefined ? (flipsOf(target)[0] ?? null) : null;
 
-/** The admitted process is the one that a restore of this boot has stopped. */
+/** True if a restore in this boot stopped the admitted process. */
 export const isStoppedByRestore = ({ admitted, restoredAt }: TargetRecord): boolean =>
   admitted !== null &&
   admitted.runningSince.bootId === restoredAt?.bootId &&

@@ -13,7 +13,9 @@ import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchem
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
 const candidate = { subject: deployableSchema, launch: launchSchema };
 
-/** Nothing durable lies between these: the phase recorded is the intent's, the lease row says the rest. */
+/**
+ * No record is written between these phases. The recorded phase is the intent's, and the lease row shows the progress.
+ */
 export const HANDOVER_PHASES = [
   'incumbent-fenced',
   'write-lease-granted',
@@ -22,7 +24,7 @@ export const HANDOVER_PHASES = [
   'route-observed',
 ] as const;
 
-/** What clients met through a switch; `measured: false`: nobody counted, and the numbers say nothing. */
+/** What clients experienced during a switch. `measured: false`: nothing was counted, so the numbers are meaningless. */
 const requestsSchema = z.strictObject({
   held: z.int().nonnegative(),
   failed: z.int().nonnegative(),
@@ -33,7 +35,7 @@ const requestsSchema = z.strictObject({
   abandoned: z.exactOptional(z.int().nonnegative()),
 });
 
-/** How long nobody is expected to serve, `null` if nothing was measured, and how long a request may wait. */
+/** The expected time without service (`null` if not measured), and how long a request may wait. */
 const pauseSchema = z.strictObject({ expectedMs: z.number().nullable(), holdMs: z.number() });
 export type ExpectedPause = z.infer<typeof pauseSchema>;
 
@@ -52,10 +54,13 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({
     phase: z.enum(HANDOVER_PHASES),
     passage: handoverSchema,
-    /** Set once the deadline passed and the way back is barred; the relaunching goes on. */
+    /** Set once the deadline has passed and a rollback is barred. Relaunching continues. */
     stuck: refusalSchema.nullable(),
   }),
-  /** Admitted; what was displaced leaves one by one. `fence-cleared` is the commit that entered here. */
+  /**
+   * The candidate is admitted, and the displaced replicas stop one by one. `fence-cleared` is the commit that entered
+   * this state.
+   */
   z.strictObject({
     ...phase('draining'),
     admitted: replicaSchema,
@@ -63,21 +68,24 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     /** Present where further replicas have yet to follow. */
     outcome: heldOutcomeSchema.exactOptional(),
   }),
-  /** The further replicas follow the first. `all`: each gets a new process, whatever it runs. */
+  /** The further replicas follow the first. `all`: each gets a new process, regardless of what it runs. */
   z.strictObject({ ...phase('scaling'), plan: digestSchema, outcome: heldOutcomeSchema, all: z.boolean() }),
   z.strictObject({ ...phase('complete') }),
   sealingSchema,
   flippingSchema,
-  /** The target is taken, and all of its processes end. `plan`: of the release that served last, if one did. */
+  /**
+   * The target is locked, and all of its processes are being stopped. `plan`: the plan of the last release that served,
+   * if any.
+   */
   z.strictObject({
     ...phase('stopping'),
     plan: digestSchema.exactOptional(),
     gone: z.boolean(),
-    /** Of a leave: nothing can write any more, although the program may still be exiting. */
+    /** For a leave: nothing can write any more, although the program may still be exiting. */
     fenced: z.literal(true).exactOptional(),
     restore: restoreIntentSchema.exactOptional(),
   }),
-  /** The target is down, and what Idunn keeps of it goes. `cleared`: only its records are left. */
+  /** The target is down, and Idunn is deleting what it keeps of it. `cleared`: only its records are left. */
   z.strictObject({ ...phase('removing'), cleared: z.boolean() }),
   z.strictObject({
     ...phase('aborting'),
@@ -85,9 +93,9 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     why: refusalSchema,
     subject: deployableSchema.nullable(),
     launch: launchSchema.nullable(),
-    /** Its processes were seen gone; from then on only records and files are left. */
+    /** The candidate's processes are confirmed gone. Only records and files are left. */
     gone: z.boolean(),
-    /** A handover that was begun and never committed: the incumbent is told to go on. */
+    /** A handover that began and never committed. Idunn tells the incumbent to resume. */
     withdraw: z.strictObject({ activation: nameSchema.nullable(), requestId: nameSchema }).nullable(),
     /** The plan of a static release whose directory may exist. */
     site: digestSchema.exactOptional(),
@@ -96,14 +104,14 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     ...phase('returning'),
     why: refusalSchema,
     candidate: z.strictObject({ ...candidate, spent: z.array(nameSchema).max(64).readonly() }),
-    /** `null` when there is nobody to return to: the row ends naming nobody. */
+    /** `null` if there is no incumbent to return to. The row then ends up with no holder. */
     passage: handoverSchema.nullable(),
     /** The lease and the route are back; only the candidate is left to stop. */
     settled: z.boolean(),
     /** The candidate's processes were seen gone. */
     gone: z.boolean(),
     stuck: refusalSchema.nullable(),
-    /** What its clients met until lease and route were back; absent where nobody counted. */
+    /** What clients experienced until the lease and the route were back. Absent if nothing was counted. */
     requests: z.exactOptional(requestsSchema),
   }),
 ]);
@@ -129,7 +137,7 @@ export const resultSchema = z.strictObject({
   warnings: warningsSchema.exactOptional(),
 });
 
-/** Entries of a transaction's own log; the oldest are dropped beyond it, the history keeps them all. */
+/** Maximum entries in a transaction's own log. The oldest are dropped beyond it, but the history keeps them all. */
 export const PHASE_LOG_LIMIT = 64;
 export const FREEZE_LOG_LIMIT = 32;
 
@@ -145,7 +153,7 @@ export const transactionSchema = z.strictObject({
     upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     rollbackRequestSchema,
-    /** The operator's: the same release as a new activation. */
+    /** An operator's restart: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
     scaleRequestSchema,
@@ -154,13 +162,16 @@ export const transactionSchema = z.strictObject({
     z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     leaveRequestSchema,
     arriveRequestSchema,
-    /** Continuity's own. `stranded`: nothing is launched, and what serves without an admission is led to it. */
+    /**
+     * Continuity's restart. `stranded`: nothing is launched, and a replica that serves without an admission gets
+     * admitted.
+     */
     z.strictObject({
       kind: z.literal('continuity'),
       cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended']),
     }),
   ]),
-  /** An operator's word that ends it, durable before anything is undone. */
+  /** An operator's request to end the transaction. It is durable before anything is undone. */
   withdrawal: z
     .strictObject({ kind: z.enum(['cancel', 'expire']), operation: nameSchema, ...requesterShape, at: momentSchema })
     .nullable(),
@@ -173,7 +184,7 @@ export const transactionSchema = z.strictObject({
   /** Absent unless the incumbent has a route and stops before the candidate starts. */
   pause: pauseSchema.exactOptional(),
   warnings: warningsSchema.exactOptional(),
-  /** A restart found added files in the release. They are moved between the incumbent's end and the next start. */
+  /** A restart found added files in the release. They are moved between the incumbent's exit and the next start. */
   stopsFirst: z.literal(true).exactOptional(),
   /** Absent unless a policy gave the deployment stages. It changes in one commit with the rollout's record. */
   staging: z.enum(['stages', 'promoting', 'skipped']).exactOptional(),
@@ -181,7 +192,7 @@ export const transactionSchema = z.strictObject({
   since: momentSchema,
   clock: z.strictObject({
     startedAt: momentSchema,
-    /** Stopped by a freeze since then (I8). */
+    /** When a freeze paused the clock (I8). */
     frozenSince: momentSchema.nullable(),
     pausedMs: z.number().nonnegative(),
   }),
@@ -200,13 +211,13 @@ export const transactionSchema = z.strictObject({
     .array(z.strictObject({ phase: nameSchema, record: digestSchema.nullable(), admittedAt: momentSchema.nullable() }))
     .max(FREEZE_LOG_LIMIT)
     .readonly(),
-  /** Time that was not ours: queue, freezes, recipe steps, fetches, the program's own start. */
+  /** Time not attributed to Idunn: queueing, freezes, recipe steps, fetches and the program's own start. */
   foreignMs: z.number().nonnegative(),
   result: resultSchema.nullable(),
   ended: z.boolean(),
 });
 
-/** A transaction as it is taken in: nothing of it has begun. */
+/** A transaction at intake, before any of it has begun. */
 export const newTransaction = (
   about: Pick<
     TransactionRecord,
@@ -233,7 +244,7 @@ export type ResultRecord = z.infer<typeof resultSchema>;
 /** It has a rollout, so its candidate may have had a share. */
 export const isShared = ({ staging }: TransactionRecord): boolean => staging === 'stages' || staging === 'promoting';
 
-/** Its rollout has not come to the promotion, and is not being aborted. */
+/** True if its rollout has not reached the promotion and is not being aborted. */
 export const isInStages = ({ staging, state }: TransactionRecord): boolean =>
   staging === 'stages' && state.phase !== 'aborting';
 

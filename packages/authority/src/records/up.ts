@@ -7,7 +7,7 @@ const allowance = { allowBreaking: z.exactOptional(digestSchema) };
 export const upRequestSchema = z.strictObject({
   kind: z.literal('up'),
   ref: nameSchema.nullable(),
-  /** What somebody else built. A `url` of `null`: it was uploaded. */
+  /** Artifacts that were built outside Idunn. `url` is `null` for an uploaded artifact. */
   artifacts: z.exactOptional(
     z.array(z.strictObject({ id: nameSchema, sha256: digestSchema, url: z.string().max(2_048).nullable() })).max(256),
   ),
@@ -15,7 +15,7 @@ export const upRequestSchema = z.strictObject({
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
-  /** The state that the target had is given up for whatever its root holds now. */
+  /** Gives up the target's previous state, and uses whatever its root holds now. */
   newState: z.exactOptional(z.literal(true)),
   ...allowance,
 });

@@ -2,7 +2,7 @@ import { type Code, type Digest, isCode, isDigest, type Json, type Moment, type 
 import type { IncarnationKey } from '@idunn/readiness';
 import { z } from 'zod';
 
-/** The words that several records share, each as strict as the record that holds it. */
+/** Field schemas that several records share. Each is as strict as the record that holds it. */
 const textSchema = z.string().max(65_536);
 export const nameSchema = z.string().min(1).max(512);
 export const epochSchema = z.int().nonnegative();

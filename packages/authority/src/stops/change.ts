@@ -3,15 +3,14 @@ import type { StandingStop } from '../ports/freeze-port.ts';
 import type { StopSeen } from '../records/stop-seen.ts';
 
 export interface StopTransition {
-  /** What is remembered of it from now on; `null`: its file is gone. */
+  /** The new remembered value of the stop. `null` if its file is gone. */
   readonly seen: StopSeen | null;
   readonly entry: HistoryDraft;
 }
 
 /**
- * What a look at a stop adds to the history; `null` when it stands as it was last seen. Who did it is whose file it is,
- * which the file's owner proves; the record's own `by` is told beside it and decides nothing. Verbs that nobody saw
- * while no daemon ran are counted.
+ * The history entry for a reading of a stop, or `null` if the stop is unchanged. The actor is the file's owner. The
+ * record's own `by` is only reported and decides nothing. Changes that were missed while no daemon ran are counted.
  */
 export function stopChange(
   before: StopSeen | null,
@@ -41,7 +40,7 @@ export function stopChange(
   switch (stop.kind) {
     case 'absent':
       if (before === null) return null;
-      // A missing file admits; who removed it is known only if Idunn did it for them.
+      // A missing file blocks nothing. Who removed it is known only if Idunn did it on their behalf.
       return { seen: null, entry: entry('removed', remover, { steward }) };
     case 'unknown': {
       if (before?.state === 'unreadable') return null;

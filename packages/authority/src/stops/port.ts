@@ -15,19 +15,19 @@ export const clearedBy = (kind: StopKind, target: string, steward: Steward | nul
   return `idunn ${kind} clear ${target === WHOLE_FLEET ? '--fleet' : target}`;
 };
 
-/** What is said of a stop that cannot be read: why, and what replaces it. */
+/** The message for an unreadable stop: the reason, and the command that replaces it. */
 export const unreadableStop = (because: string, clear: string): string => `${because}; replace it with: ${clear}`;
 
 export interface StopPlaces {
   /** The fleet's state directory. */
   readonly state: string;
-  /** Whose files the fleet's own stops are: the user that the daemon runs as. */
+  /** The owner of the fleet's own stop files: the user that the daemon runs as. */
   readonly uid: number;
-  /** The user of a login, on this machine, now. */
+  /** Looks up the current uid of a login on this machine. */
   readonly uidOf: (login: string) => Promise<Evidence<number>>;
 }
 
-/** Every stop on a target, each read anew each time: its own, the whole fleet's, and its steward's. */
+/** Reads every stop on a target afresh each time: its own, the whole fleet's and its steward's. */
 export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   const own = (kind: StopKind, target: string): StopFile => ({
     file: stopFile(state, kind, target),
@@ -51,7 +51,7 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
     readHold: async (target) => together(await fleetOwn('hold', target)),
   };
 
-  /** The owner of the file proves the steward; the record's own words name nobody. */
+  /** The file's owner identifies the steward. The record's content identifies no one. */
   async function stewards(target: string, { user, store }: Steward): Promise<Evidence<Freeze>> {
     const account = await uidOf(user);
     if (account.kind !== 'seen' || account.value === 0) {
@@ -63,7 +63,7 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   }
 }
 
-/** A stop as a deployment or a restart meets it: clear is absent. */
+/** Reads a stop for a deployment or a restart. A cleared stop is returned as absent. */
 async function gate(about: StopFile, clear: string, holder: string | null): Promise<Evidence<Freeze>> {
   const stop = await readStop(about);
   if (stop.kind === 'absent') return absent;
@@ -74,7 +74,7 @@ async function gate(about: StopFile, clear: string, holder: string | null): Prom
   return seen({ by: holder ?? by, reason, since, record: digest, clearedBy: clear, also: [] });
 }
 
-/** Any one that is engaged or unreadable holds; the first engaged one speaks, and names all the others. */
+/** Any engaged or unreadable stop blocks. The first engaged stop is returned, and lists all the others. */
 function together(stops: readonly Evidence<Freeze>[]): Evidence<Freeze> {
   const engaged = stops.flatMap((stop) => (stop.kind === 'seen' ? [stop.value] : []));
   const unreadable = stops.flatMap((stop) => (stop.kind === 'unknown' ? [stop.because] : []));

@@ -4,18 +4,18 @@ import { dirname } from 'node:path';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { decodeStop, STOP_LIMIT_BYTES, type Stop, type StopKind } from './record.ts';
 
-/** Which stop a file is to be, and whose. */
+/** Which stop a file should hold, and who should own it. */
 export interface StopFile {
   readonly file: string;
   readonly kind: StopKind;
   readonly target: string;
-  /** The owner of the file proves who wrote it; nothing in it does. */
+  /** The file's owner proves who wrote it. Its content does not. */
   readonly ownerUid: number;
 }
 
 /**
- * Reads one stop, engaged or clear. `absent` only where the file is missing from a directory that is there; whatever
- * else cannot be judged is `unknown`, and holds (I8, I10).
+ * Reads one stop, engaged or clear. Returns `absent` only if the file is missing from an existing directory. Anything
+ * else that cannot be interpreted is `unknown`, and counts as engaged (I8, I10).
  */
 export async function readStop(about: StopFile): Promise<Evidence<Stop>> {
   const { file } = about;

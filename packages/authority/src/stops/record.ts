@@ -5,19 +5,19 @@ import { z } from 'zod';
 /** What an operator or a steward can stop: deployments, or restarts. */
 export type StopKind = 'freeze' | 'hold';
 
-/** A stop is written by people and small programs; a larger file cannot be read as one. */
+/** Maximum size of a stop file. People and small programs write stops, so a larger file counts as unreadable. */
 export const STOP_LIMIT_BYTES = 16_384;
-/** Stands for every target of a fleet. No target can be called so. */
+/** Represents every target of a fleet. No target can have this name. */
 export const WHOLE_FLEET = '_fleet';
 
 const shape = {
-  /** Which target it is about, so that a file that was copied stops nothing else. */
+  /** The target that the stop applies to, so that a copied file stops no other target. */
   target: z.string().min(1).max(255),
   state: z.enum(['engaged', 'clear']),
   by: z.string().min(1).max(255),
   reason: z.string().max(1_000),
   since: z.iso.datetime(),
-  /** Rises by one with each verb. For people: nothing is decided by it. */
+  /** Incremented by each engage or clear. Informational: no decision depends on it. */
   sequence: z.int().positive(),
 };
 const schemas = {
@@ -32,7 +32,7 @@ export interface Stop {
   readonly digest: Digest;
 }
 
-/** The record that these bytes are, if they are one of this kind about this target. */
+/** Decodes the bytes as a record of this kind for this target. */
 export function decodeStop(bytes: Buffer, kind: StopKind, target: string): Outcome<Stop> {
   const parsed = schemas[kind].safeParse(jsonOf(bytes));
   if (!parsed.success) return refused(refusal('stop-unreadable', `it is no idunn.${kind}/v1`));

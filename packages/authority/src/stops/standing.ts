@@ -9,20 +9,22 @@ import { type Stop, type StopKind, WHOLE_FLEET } from './record.ts';
 import { watchDirectories } from './watch.ts';
 
 export interface StandingPlaces extends StopPlaces {
-  /** The login of `uid`: the fleet's own stops are its word. */
+  /** The login of `uid`. The fleet's own stops are attributed to it. */
   readonly owner: string;
   readonly targets: () => readonly string[];
-  /** Who may stop which target, by the bindings as they stand. */
+  /** Who may stop which target, according to the current bindings. */
   readonly stewards: () => readonly { readonly target: string; readonly steward: Steward }[];
 }
 
 const KINDS: readonly StopKind[] = ['freeze', 'hold'];
 
-/** Looks at every stop of a fleet, and tells when to look again: the other half of a `FreezePort`. */
+/** Lists every stop of a fleet and signals when to list them again. This is the other half of a `FreezePort`. */
 export function standingStops(places: StandingPlaces): Required<Pick<FreezePort, 'standing' | 'watch'>> {
   const { state, uid, owner, targets, stewards } = places;
 
-  /** A directory that cannot be listed hides its files, but not the stop on the whole fleet: that one says why. */
+  /**
+   * An unlistable directory hides its files. The fleet-wide stop is always read, and its reading reports the reason.
+   */
   async function listed(kind: StopKind): Promise<readonly StopName[]> {
     const files = new Set(await readdir(join(state, `${kind}s`)).catch(() => []));
     const named = targets().filter((target) => files.has(`${target}.json`));
@@ -52,7 +54,7 @@ export function standingStops(places: StandingPlaces): Required<Pick<FreezePort,
 
   return {
     async standing(known) {
-      // Before the reading, so that no change falls between the two.
+      // Refresh the watches before reading, so that no change is missed in between.
       if (changed !== null) await watching.refresh();
       const found = [...(await Promise.all(KINDS.map(listed))).flat(), ...known.filter((one) => one.steward === null)];
       const names = new Map(found.map((name) => [`${name.kind} ${name.target}`, name]));

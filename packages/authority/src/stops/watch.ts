@@ -2,7 +2,7 @@ import { type FSWatcher, watch } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
 export interface Watching {
-  /** Watches what is there now: directories come, go, and are replaced. */
+  /** Watches the directories that exist now. Directories may be created, removed or replaced. */
   refresh(): Promise<void>;
   close(): void;
 }
@@ -12,7 +12,10 @@ interface Watched {
   readonly watcher: FSWatcher;
 }
 
-/** Tells of every change in these directories. One that cannot be watched is found by the slow look of whoever asks. */
+/**
+ * Reports every change in these directories. For a directory that cannot be watched, the caller's slow polling finds
+ * the changes.
+ */
 export function watchDirectories(directories: () => readonly string[], changed: () => void): Watching {
   const watched = new Map<string, Watched>();
   let closed = false;

@@ -11,14 +11,15 @@ export interface StopChange {
   readonly reason: string;
   /** ISO 8601. */
   readonly since: string;
-  /** An id that nobody has used, for the file that is written beside it first. */
+  /** An unused id for the temporary file that is written first. */
   readonly freshId: string;
 }
 
 /**
- * Engages or clears a stop: the whole record replaces what was there, also what could not be read. The directory must
- * be there; who may write into it is whose word counts. A record that would not count as its owner's is not written.
- * After `stop-not-written` the earlier one stands, after `stop-not-durable` the new one, at least until the power goes.
+ * Engages or clears a stop. The new record replaces the whole file, even an unreadable one. The directory must exist,
+ * and its write permission decides who can set the stop. Writes nothing if the record would not count as its owner's.
+ * After `stop-not-written` the earlier record is in effect. After `stop-not-durable` the new one is, at least until a
+ * power loss.
  */
 export async function writeStop(about: StopFile, change: StopChange): Promise<Outcome<StopRecord>> {
   const { file, kind, target, ownerUid } = about;
@@ -48,7 +49,7 @@ export async function writeStop(about: StopFile, change: StopChange): Promise<Ou
     await syncDirectory(dirname(file));
     return ok(record);
   } catch (error) {
-    // It is in place: whoever reads it now finds it (F28).
+    // The file is in place, so any reader finds it now (F28).
     return refused(refusal('stop-not-durable', `${file} is written: ${(error as Error).message}`));
   }
 }
@@ -56,7 +57,10 @@ export async function writeStop(about: StopFile, change: StopChange): Promise<Ou
 const AS_ITS_OWNER =
   'Run the command as that user: a record from any other user counts as unreadable, and so as engaged.';
 
-/** Makes the directory of a fleet's own stops. What lies in its place stays, and holds everything. */
+/**
+ * Creates the directory for a fleet's own stops. Anything else at that path is left in place, and counts as an engaged
+ * stop.
+ */
 export async function makeStopDirectory(directory: string): Promise<Outcome<'there'>> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -70,7 +74,7 @@ export async function makeStopDirectory(directory: string): Promise<Outcome<'the
 async function place(file: string, bytes: Buffer): Promise<void> {
   const handle = await open(file, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, 0o644);
   try {
-    // Whatever the umask was: a daemon that is another user reads it.
+    // Override the umask, because a daemon that runs as another user must read the file.
     await handle.chmod(0o644);
     await handle.writeFile(bytes);
     await handle.sync();

@@ -6,11 +6,13 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { whyNotWithdrawn } from '../operator/withdrawing.ts';
 import { isLate, isSuperseded, SCHEDULE, servedCommits, wakeInMs, whyLate } from './schedule.ts';
 
-/** Of each entry that `isWatched`: its target's record, and the transaction of its operation id. */
+/** For each entry that `isWatched`: its target's record, and the transaction with the entry's operation id. */
 export interface EntryEvidence {
   readonly record: TargetRecord | null;
   readonly transaction: TransactionRecord | null;
-  /** Until it has a transaction: the last command that said what the target should serve, and when that was given. */
+  /**
+   * The last command that set what the target should serve, and its time. Present until the entry has a transaction.
+   */
   readonly lastWord?: Pick<OperationRecord, 'actor' | 'request' | 'at'>;
 }
 
@@ -35,7 +37,7 @@ export const isWatched = (batch: BatchRecord, entry: BatchEntry): boolean =>
 export const endedWell = (end: EntryEnd | undefined): boolean =>
   end?.outcome === 'admitted' || end?.outcome === 'unchanged' || end?.outcome === 'done';
 
-/** What a batch does next. Every command that it asks for has a derived operation id, and so can be repeated. */
+/** Decides a batch's next action. Each command gets a derived operation id, so it is safe to repeat. */
 export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision {
   const isDue = e.now.wallMs >= (batch.schedule?.dueMs ?? Number.NEGATIVE_INFINITY);
   const begun = batch.begunAt === undefined && isDue ? { ...batch, begunAt: e.now } : batch;
@@ -44,7 +46,7 @@ export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision
   const isStopped = batch.cancelled !== undefined || isLate(batch, e.now);
   for (const entry of batch.entries.filter(isRunning)) {
     const { record, transaction } = e.entries.get(entry.target) ?? NOTHING;
-    // What is in the queue may be a newer deployment, so a scheduled one waits for its outcome.
+    // The queue may hold a newer deployment, so a scheduled entry waits for its outcome.
     const isBehind = batch.schedule !== undefined && (record?.queue.length ?? 0) > 0;
     if (transaction === null && !isBehind) return { kind: 'submit', entry };
     if (transaction !== null && isStopped && whyNotWithdrawn(transaction, 'cancel') === null) {
@@ -54,7 +56,9 @@ export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision
   return { kind: 'rest', wakeInMs: wakeInMs(batch, e.now) };
 }
 
-/** Ends what has ended, and begins what may. Answers the same object if nothing changes. */
+/**
+ * Marks finished entries as ended and begins the entries that are ready. Returns the same object if nothing changes.
+ */
 function advance(batch: BatchRecord, e: BatchEvidence): BatchRecord {
   const ends = new Map<string, EntryEnd | undefined>();
   const settled = batch.entries.map((entry) => {
@@ -116,14 +120,14 @@ function endOf(
   return never('skipped', refusal('batch-superseded', reason));
 }
 
-/** A target's queue keeps commands in their order. An entry that was not in it yet must not undo a later one. */
+/** A target's queue preserves command order. An entry that has not been queued yet must not undo a later command. */
 function isOverruled({ at }: BatchRecord, { request }: BatchEntry, last: NonNullable<EntryEvidence['lastWord']>) {
   const isLater = last.at.bootId === at.bootId ? last.at.monotonicMs > at.monotonicMs : last.at.wallMs > at.wallMs;
   const wish = (one: typeof last.request): string => (one.kind === 'up' ? `up ${one.ref}` : one.kind);
   return isLater && request.kind !== 'restart' && wish(request) !== wish(last.request);
 }
 
-/** Nobody watches a scheduled batch, so whatever it does not deploy is an incident. */
+/** Ends an entry. A scheduled batch runs unattended, so each entry that it fails to deploy opens an incident. */
 export function withEnd(batch: BatchRecord, entry: BatchEntry, end: EntryEnd, record: TargetRecord | null): BatchEntry {
   const isMissed = batch.schedule !== undefined && batch.cancelled === undefined && !endedWell(end);
   return isMissed ? { ...entry, end, missed: true, served: servedCommits(record) } : { ...entry, end };

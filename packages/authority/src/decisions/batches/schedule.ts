@@ -3,12 +3,15 @@ import type { BatchEntry, BatchRecord } from '../../records/batch.ts';
 import { flipsOf, onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import { admissionsOf } from '../checks/retention.ts';
 
-/** The actor that cancels what is too late. */
+/** The actor recorded when a scheduled deployment is cancelled for being late. */
 export const SCHEDULE = 'schedule';
-/** Timers are monotonic, so a step of the wall clock is noticed only by looking again. */
+/** Interval for polling the wall clock. Timers are monotonic, so only polling notices a clock jump. */
 export const CLOCK_LOOK_MS = 10_000;
 
-/** How long the batch may still begin handovers. Once it has begun, a wall clock that is set back adds nothing. */
+/**
+ * Time left for the batch to begin handovers. After the batch has begun, setting the wall clock back does not extend
+ * it.
+ */
 function leftMs({ schedule, begunAt }: BatchRecord, now: Moment): number {
   if (schedule === undefined) return Number.POSITIVE_INFINITY;
   const counted = begunAt?.bootId === now.bootId ? begunAt.wallMs + now.monotonicMs - begunAt.monotonicMs : 0;
@@ -30,8 +33,8 @@ export function wakeInMs(batch: BatchRecord, now: Moment): number | null {
 }
 
 /**
- * The commit that serves and the one before it, or since when the target is down. With the second commit, a deployment
- * that was rolled back leaves a trace. A restart leaves none.
+ * The serving commit and the previous one, or the time at which the target went down. The previous commit reveals a
+ * deployment that was rolled back. A restart does not change the result.
  */
 export function servedCommits(record: TargetRecord | null): readonly string[] {
   const serving = record === null ? null : (onDuty(record) ?? servedSite(record));
@@ -42,7 +45,7 @@ export function servedCommits(record: TargetRecord | null): readonly string[] {
   );
 }
 
-/** Somebody has changed what serves since the entry was scheduled, and not to the entry's own commit. */
+/** True if the serving commit has changed since the entry was scheduled, to a commit other than the entry's. */
 export function isSuperseded({ served, request }: BatchEntry, record: TargetRecord | null): boolean {
   if (served === undefined || request.kind !== 'up') return false;
   const now = servedCommits(record);

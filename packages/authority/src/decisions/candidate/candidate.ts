@@ -62,7 +62,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { subject, plan, untilMs } = at;
   if (state.phase === 'activation-issued') {
     yield* passStartGate(at);
-    // Their handover begins from here.
+    // For these deployments, the handover begins in this phase.
     if (tx.migration !== undefined || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
@@ -107,6 +107,9 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   return neverWarmed(e, state.subject, id);
 }
 
-/** The time of a start script, and from the observed process to its `warming`, counts as the program's, not Idunn's. */
+/**
+ * Startup time that is attributed to the program instead of Idunn: the start script, and the time from the observed
+ * process to its `warming`.
+ */
 const ownStartMs = (tx: TransactionRecord, e: DeployEvidence): number =>
   Math.max(0, e.now.monotonicMs - tx.since.monotonicMs);

@@ -5,7 +5,7 @@ import { type EffectAnswer, nonceKey } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryForever, type Steps } from '../steps/steps.ts';
 
-/** The activations that are asked for one nonce, and the plan whose stores carry it. */
+/** The activations that must echo one nonce, and the plan whose stores hold it. */
 interface Asked {
   readonly plan: Digest;
   readonly readers: readonly string[];
@@ -20,14 +20,15 @@ function nonceAtHand(e: DeployEvidence, readers: readonly string[]): string {
   return written?.kind === 'write-nonce' ? written.nonce : e.fresh.nonce;
 }
 
-/** How often Idunn tries a locked store. The lease driver also waits each time. */
+/** Number of attempts on a locked store. The lease driver also waits during each attempt. */
 const NONCE_ATTEMPTS = 2;
 
 export const NONCE_WAIT = 'the nonce beside the lease rows';
 
 /**
- * The effect that writes the nonce; `null` if one of the displaced `holders` hangs with the database locked. Nobody
- * echoes then, so the fence stops that holder. Idunn waits for a stranger's lock and stops nothing for it (I7).
+ * The effect that writes the nonce. Returns `null` if one of the displaced `holders` hangs with the database locked. No
+ * process can echo then, so the fence stops that holder. If an unknown process holds the lock, Idunn waits and stops
+ * nothing (I7).
  */
 export function nonceWrite(e: DeployEvidence, { plan, readers }: Asked, holders: readonly Replica[]) {
   const effect = { kind: 'write-nonce', plan, nonce: nonceAtHand(e, readers), readers } as const;
@@ -45,13 +46,15 @@ function writersIn({ outcome }: Pick<EffectAnswer, 'outcome'>): readonly unknown
   return Array.isArray(heldBy) ? heldBy : [];
 }
 
-/** Whether a process reads the nonce back through its own database connections. Silence means no (I10). */
+/** Whether a process reads the nonce back through its own database connections. No reply counts as false (I10). */
 export function* echo(e: DeployEvidence, { plan, readers }: Asked, activation: string): Steps<boolean> {
   const effect = { kind: 'echo', plan, activation, nonce: nonceAtHand(e, readers) } as const;
   return (yield* bestEffort(e, effect, `the echo of ${activation}`, 1)) === true;
 }
 
-/** The whole exchange for a launch inside a handover, where a refusal cannot abort the deployment. */
+/**
+ * Writes the nonce and collects the echo for a launch inside a handover, where a refusal cannot abort the deployment.
+ */
 export function* echoOf(
   e: DeployEvidence,
   plan: Digest,

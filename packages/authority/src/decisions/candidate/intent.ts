@@ -14,7 +14,7 @@ import { enter, type Persist, persist, type Wait, wait } from '../steps/decision
 import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
-/** What the steps that lead to the handover's intent know. */
+/** Context for the steps that lead up to the handover's intent. */
 export interface CandidateContext {
   readonly tx: TransactionRecord;
   readonly e: DeployEvidence;
@@ -39,20 +39,23 @@ export function lookAgain({ e, untilMs }: CandidateContext, what: string, blocke
   return wait(what, remedy, { untilMs, wakeAtMs: nextLookMs(e), incident: blocker?.incident });
 }
 
-/** Waits if a check found something in the way. */
+/** Waits if a check reported a blocker. */
 export function* blockedBy(at: CandidateContext, what: string | null, blocker?: Blocker): Steps {
   if (what !== null) yield lookAgain(at, what, blocker);
 }
 
-/** Idunn does not touch the incumbent for a build that no observer could call Ready (I4). */
+/**
+ * Waits for the observer. Without it the candidate cannot become Ready, so Idunn leaves the incumbent untouched (I4).
+ */
 export function* awaitObserver(at: CandidateContext): Steps {
   yield* blockedBy(at, observerAway(at.e, at.launch.id)?.reason ?? null);
   yield* awaitDisclosure(at.e, at.untilMs);
 }
 
 /**
- * A silent manager has not said that the candidate is unchanged (I10). Nor could it confirm the end of an incumbent
- * that has to end first, and then nobody would serve (I7). A restart has no incumbent to spare.
+ * Waits for an unreachable process manager, which cannot confirm that the candidate is unchanged (I10). It also could
+ * not confirm the exit of an incumbent that must stop first, which would leave nothing serving (I7). A restart skips
+ * the wait, because it has no incumbent to protect.
  */
 export function* awaitManager(at: CandidateContext): Steps {
   const away = managerAway(at);
@@ -74,7 +77,10 @@ export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal 
   return null;
 }
 
-/** Another restart owns the target. With `endsFirst`, an aborted one also counts until it is cleared away (I1). */
+/**
+ * True if another restart owns the target. With `endsFirst`, an aborted restart also counts until it is cleaned up
+ * (I1).
+ */
 export function isRestarting(
   tx: TransactionRecord,
   { target: { restart, takenBy } }: DeployEvidence,
@@ -84,7 +90,10 @@ export function isRestarting(
   return takenBy === restart || (endsFirst && takenBy === null);
 }
 
-/** A deployment that is not frozen asks a restart to give way, so that a failing release can always be replaced. */
+/**
+ * Waits for a running restart. Unless frozen, a deployment asks the restart to yield, so that a failing release can
+ * always be replaced.
+ */
 export function* awaitRestart(at: CandidateContext): Steps {
   const { tx, e } = at;
   if (!isRestarting(tx, e, tx.stopsFirst ?? endsFirst(e, at.plan, incumbentsOf(e)))) return;
@@ -113,7 +122,7 @@ export function* writeClaim({ e, subject, untilMs }: CandidateContext, lease: Fr
 /** One compare-and-swap takes the target and records the intent. From then on the lease row shows the progress (I6). */
 export function recordIntent(at: CandidateContext, lease: FreeLease | null, echoed: readonly string[]): Persist {
   const { tx, e, subject, launch } = at;
-  // For a candidate that is not launched yet, the move is recorded later, once it warms.
+  // If the candidate is not launched yet, the lease move is recorded later, once it is warming.
   const to = lease !== null && launch.step === 'current' ? { epoch: lease.epoch, activation: launch.id } : null;
   const handover: Handover = {
     direction: directionOf(tx, e, subject),

@@ -36,7 +36,7 @@ interface LaunchContext {
 /** What the caller records next. */
 type LaunchProgress =
   | { readonly kind: 'advanced'; readonly launch: Launch }
-  /** The process is current and has signed that it is warming. */
+  /** The process is current and has sent a signed `warming` presence. */
   | { readonly kind: 'warm'; readonly launch: ObservedLaunch }
   /** An engine died during the start. The release needs a new activation. */
   | { readonly kind: 'spent' };
@@ -88,9 +88,9 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   const { e, subject, untilMs } = at;
   const { found, process } = slotOf(e, launch.id);
   const plan = planOf(e, subject.plan);
-  // Once Idunn has retired the activation, the driver may be unable to say that nothing is left of it.
+  // After Idunn has retired the activation, the driver may be unable to confirm that no process remains.
   if (answerTo(e, { kind: 'retire', activation: launch.id })?.outcome.ok === true) return { kind: 'spent' };
-  // Idunn looks before it starts, so a launch whose record was lost is never doubled (I6).
+  // Look for the process before starting it, so that a launch whose record was lost is never started twice (I6).
   if (found.kind === 'unknown') return yield unseen(at, found.because);
   if (found.kind === 'absent') {
     const effect = { kind: 'start', subject, document: launch.document } as const;
@@ -115,7 +115,7 @@ function unseen({ e, untilMs }: LaunchContext, why: string): Wait {
   return wait(`the process of the candidate cannot be seen: ${why}`, 'idunn doctor', { untilMs, wakeAtMs });
 }
 
-/** A gated start must first be seen as its waiting launcher. */
+/** A gated start must first be observed as a launcher that waits at its gate. */
 const notAtItsGate = ({ handle, observed }: Pick<ObservedLaunch, 'handle' | 'observed'>): Refusal | null =>
   observed.gate === 'waiting'
     ? null
@@ -125,7 +125,7 @@ const notAtItsGate = ({ handle, observed }: Pick<ObservedLaunch, 'handle' | 'obs
 function* publish({ e, untilMs, alone }: LaunchContext, launch: ObservedLaunch): Fallible<LaunchProgress> {
   const effect = { kind: 'publish-activation', document: launch.document, observed: launch.observed } as const;
   const what = 'the observer to take the activation as current';
-  // Continuity tells an absent observer later.
+  // A restart does not wait for an unreachable observer. Continuity publishes the activation later.
   yield* alone ? bestEffort(e, effect, what, 1) : attempt(e, effect, { what, untilMs });
   return { kind: 'advanced', launch: { ...launch, step: 'current' } };
 }
@@ -139,14 +139,14 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const judged = judgeWord(e, plan, launch.id, { granted: null, alone, ...(alone ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind !== 'silent') return { kind: 'warm', launch };
-  // Silence proves nothing while the observer that would relay the presence is away (I10).
+  // A missing presence proves nothing while the observer that would relay it is unreachable (I10).
   const isLate = isPast(e, muteAtMs);
   if (isLate && (alone || observerAway(e, launch.id) === null)) {
     yield fail(overdue(neverWarmed(e, subject, launch.id), plan, 'warmingMs'));
   }
   if (alone || plan.state !== null) yield* connectEarly(e, launch, alone);
   const untilMs = earliest([at.untilMs, isLate ? null : muteAtMs]);
-  // No event announces that a program has replaced itself.
+  // Poll, because no event reports that a program has replaced itself.
   const lookMs = e.now.monotonicMs + (alone ? LOOK_AGAIN_MS / 5 : LOOK_AGAIN_MS);
   return yield wait(...firstWord(plan), { untilMs, wakeAtMs: earliest([lookMs, untilMs]) });
 }

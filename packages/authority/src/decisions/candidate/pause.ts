@@ -7,7 +7,7 @@ import { act, wait } from '../steps/decision.ts';
 import { answerTo, can, type DeployEvidence, isRunning } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 
-/** The pause that clients will meet; `undefined` where old and new overlap, or nothing serves. */
+/** The pause that clients will see. `undefined` if the old and new processes overlap, or if nothing is serving. */
 export function pauseOf(
   tx: TransactionRecord,
   e: DeployEvidence,

@@ -35,7 +35,7 @@ import { answerTo, can, type DeployEvidence, isGone, planOf } from '../steps/evi
 import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 
-/** How long a deployment of the admitted plan waits for evidence that it still serves. */
+/** How long a deployment of the admitted plan waits for evidence that the plan is still serving. */
 const UNCHANGED_WORD_MS = 5_000;
 /** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
@@ -76,7 +76,7 @@ function choicesOf({ id, request, actor }: TransactionRecord): { readonly choice
   return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}) } };
 }
 
-/** The plan that is asked for, once it may begin. The transaction ends here if that plan serves already. */
+/** Returns the requested plan once its deployment may begin. Ends the transaction if that plan is already serving. */
 export function* checkedPlan(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -102,7 +102,7 @@ export function* checkedPlan(
   }
   yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
-  // A restart on data of another schema may be waiting for this very deployment to migrate it.
+  // A restart on data with a different schema may be waiting for this deployment to migrate the data.
   if (isAdmitted && otherSecrets !== true && !asksForNewState(tx) && foreignRow(e, plan) === undefined)
     yield* endIfUnchanged(tx, e, admitted, untilMs);
   yield* failOn(whyNotBeside(tx, e, plan));
@@ -114,7 +114,7 @@ export function* checkedPlan(
   return planned;
 }
 
-/** A commit that was named and the same commit as the head of its ref run alike. */
+/** Compares two plans, ignoring whether the commit was named directly or selected as the head of a ref. */
 export function isSamePlan(plan: AnyPlan, admitted: AnyPlan): boolean {
   const { commit, selection } = admitted.source;
   if (plan.source.commit !== commit) return false;
@@ -134,7 +134,7 @@ export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string }
 /** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
   if (e.isTakingOff === true) {
-    // The drain may last longer than this phase has time, and then nobody would serve.
+    // The drain may outlast this phase's deadline, which would leave nothing serving.
     const isHalfOver = untilMs !== null && isPast(e, (tx.clock.startedAt.monotonicMs + untilMs) / 2);
     if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
     yield wait('the stop of what is admitted', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
@@ -165,7 +165,10 @@ export function* materialize(
   return enter({ phase: 'sealed', plan, subject: null }, { foreignMs: fetchMs });
 }
 
-/** `sealed`: Idunn builds and rehearses the release. Only publishing it needs the observer and no freeze (I8). */
+/**
+ * `sealed`: Idunn builds and rehearses the release. Only the publication waits for the observer and for a freeze to
+ * lift (I8).
+ */
 export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
@@ -196,7 +199,10 @@ function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Dep
   yield* recordWarning(tx, files.value);
 }
 
-/** After a change of secrets the plan that serves is sealed again. That would move added files from under it (I7). */
+/**
+ * After secrets change, the serving plan is sealed again. Refuse if that would move added files away from the running
+ * program (I7).
+ */
 function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Digest): Fallible {
   const { admitted } = e.target;
   if (admitted?.plan !== digest || isGone(e, admitted.document.activation)) return;

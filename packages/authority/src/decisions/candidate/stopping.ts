@@ -19,7 +19,10 @@ import {
 } from './intent.ts';
 import { prepareLease } from './launch.ts';
 
-/** The candidate cannot overlap, and an incumbent or a stranger runs or holds the lease. */
+/**
+ * True if the candidate cannot overlap with another process, and an incumbent or an unknown process runs or holds the
+ * lease.
+ */
 export const stopsFirst = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): boolean =>
   (tx.stopsFirst ?? standsAlone(plan)) && (incumbentsOf(e).length > 0 || isHeldBySomebody(e) || runsBeside(e) !== null);
 
@@ -47,7 +50,10 @@ export function* prepareStop(at: CandidateContext): Fallible<Persist> {
 /** The id under which a route is staged only to be checked. It is never published. */
 export const TRIAL = 'trial';
 
-/** An operator's proxy may be down, edited or refuse the route. That is found out while the incumbent serves (I7). */
+/**
+ * An operator's proxy may be down, may have been edited, or may reject the route. Check this while the incumbent still
+ * serves (I7).
+ */
 function* tryRoute({ e, subject, plan: { route, launch }, untilMs }: CandidateContext): Fallible {
   if (route?.proxy === undefined || launch.endpoint === null) return;
   const backend = { host: launch.endpoint.host, port: launch.endpoint.fromPort };

@@ -105,12 +105,12 @@ function* checkCandidate(at: Warming): Fallible {
   const judged = judgeWord(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind !== 'silent') return;
-  // A new engine has no connection to a candidate that the last engine heard (I6, I9).
+  // A new engine has no connection yet to a candidate that reported to the previous engine (I6, I9).
   if (alone) yield* connectEarly(e, launch, alone);
   yield lookAgain(at, 'a fresh presence of the candidate');
 }
 
-/** The incumbent that the row names, unless it is gone or does not speak the lease protocol. */
+/** The incumbent that the lease row names, unless it is gone or does not implement the lease protocol. */
 function reachableHolder(e: DeployEvidence, lease: FreeLease | null): Replica | null {
   const named = incumbentsOf(e).find(({ document }) => document.activation === lease?.row.activation);
   if (named === undefined || isGone(e, named.document.activation)) return null;
@@ -152,7 +152,7 @@ function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly 
   return asked.readers.filter((_, index) => heard[index]);
 }
 
-/** The candidate counts too, because the way back would have to stop it. */
+/** The candidate is checked too, because a rollback would have to stop it. */
 function* checkEndsProvable({ e, plan, subject, launch }: Warming): Fallible {
   const incumbents = incumbentsOf(e);
   if (!endsFirst(e, plan, incumbents)) return;

@@ -20,7 +20,7 @@ export function standsAsAdmitted(e: DeployEvidence, admitted: Admitted): 'stands
   }
   const ready = word.kind === 'seen' && word.value.ready?.activation === id && word.value.present?.fresh === true;
   if (ready && word.value.present?.state === 'active') return 'stands';
-  // After a silence of its machine the program has yet to be heard.
+  // After its machine reconnects, the program needs time to send a new presence.
   const isAwaited = e.machine !== undefined && e.now.monotonicMs < e.machine.sinceMs + plan.health.freshnessMs;
   return isAwaited ? 'unknown' : 'fallen';
 }

@@ -2,7 +2,9 @@ import type { IncidentCode } from '../../model/incident-code.ts';
 import type { CertificateState } from '../../ports/route-port.ts';
 
 const DAY_MS = 24 * 60 * 60_000;
-/** Renewals are usual with a third of the span left; with a quarter left somebody should look. */
+/**
+ * Certificates are usually renewed with a third of their lifetime left. With a quarter left, an operator should check.
+ */
 const NEAR = { share: 4, atMostMs: 21 * DAY_MS };
 
 export interface CertificateIncident {

@@ -25,7 +25,7 @@ export const isOlderThanClaim = ({
 }: Pick<DeployEvidence, 'claim'> & { readonly target: Pick<TargetRecord, 'highestEpoch'> }): boolean =>
   claim.kind === 'seen' && claim.value.highestEpoch > target.highestEpoch;
 
-/** A state that another fleet or target owns is refused until the operator took exactly that claim over. */
+/** Refuses a state that another fleet or target owns, until the operator has taken over exactly that claim. */
 export function judgeClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): ClaimJudgement {
   if (plan.state === null) return { kind: 'ours', highestEpoch: 0, takenOver: false };
   switch (e.claim.kind) {
@@ -38,7 +38,7 @@ export function judgeClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
   }
   const claim = e.claim.value;
   if (isOwnClaim(plan, claim)) {
-    // The consent goes with the intent: until then a claim that is ours already was written for it.
+    // The intent consumes the consent. Until then, a claim that is already ours was written under that consent.
     const takenOver = e.consent?.claim.stateId === claim.stateId;
     return { kind: 'ours', highestEpoch: claim.highestEpoch, takenOver };
   }
@@ -61,7 +61,7 @@ export function claimFor(e: DeployEvidence, subject: Deployable, highestEpoch: n
   return { kind: 'write-claim', plan: subject.plan, claim, over: e.claim.kind === 'seen' ? e.claim.value : null };
 }
 
-/** Consent is to one exact claim; a foreign owner that moved on needs a new one. */
+/** A consent applies to one exact claim. If the foreign owner has changed the claim since, a new consent is needed. */
 function consents(e: DeployEvidence, claim: OwnerClaim): boolean {
   const given = e.consent?.claim;
   return (

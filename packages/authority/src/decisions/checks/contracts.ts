@@ -8,8 +8,8 @@ import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
 
 /**
- * `sealed`: holds the candidate's documents against those of the build that served last, before anything starts (I7).
- * Returns a note for the transaction's log, if anything differed.
+ * `sealed`: compares the candidate's contract documents with those of the last build that served, before anything
+ * starts (I7). Returns a note for the transaction's log if anything differed.
  */
 export function* passContracts(
   tx: TransactionRecord,
@@ -19,7 +19,7 @@ export function* passContracts(
   const { request } = tx;
   const old = lastServed(e.target);
   if ((request.kind !== 'up' && request.kind !== 'rollback') || old === null) return undefined;
-  // The plan of a target that is down is not at hand, so only the effect can tell.
+  // The plan of a target that is down is not loaded, so only the effect can tell whether it has contracts.
   const plan = e.plans[old.plan];
   if (plan !== undefined && plan.contracts === undefined) return undefined;
   const allowed = request.allowBreaking ?? null;
@@ -54,7 +54,7 @@ function whyRefused(
   ].join(' ');
   const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
   const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
-  // A rollback may have been ordered by a revocation, so it is spelled out.
+  // A revocation may have triggered the rollback, so the remedy gives the full command.
   const advice =
     request.kind === 'rollback'
       ? `To go back all the same: idunn rollback ${target} --to ${subject.release.slice(7, 19)}`

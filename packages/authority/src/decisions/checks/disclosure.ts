@@ -5,14 +5,14 @@ import { wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, type VerdictStatus } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 
-/** The longest wait for a verdict. A running program looks for the observer at least every five seconds. */
+/** The longest wait for a verdict. A running program tries to reach the observer at least every five seconds. */
 export const VERDICT_LIMIT_MS = 30_000;
 
 /** A verdict counts as missing once a presence would have gone stale. */
 export const verdictUntilMs = (linkedAtMs: number, { freshnessMs }: { readonly freshnessMs: number }): number =>
   linkedAtMs + Math.min(freshnessMs, VERDICT_LIMIT_MS);
 
-/** Only a word about exactly this activation, with a presence beside it, is a verdict (I4, I5). */
+/** An observer report is a verdict only if it is about exactly this activation and includes a presence (I4, I5). */
 export function verdictOf(word: Evidence<Correlation>, activation: string): VerdictStatus['verdict'] {
   if (word.kind === 'unknown') return word;
   if (word.kind === 'absent') return unknown('the observer was not told of it yet');
@@ -22,9 +22,9 @@ export function verdictOf(word: Evidence<Correlation>, activation: string): Verd
 }
 
 export interface Disclosure {
-  /** What is waited for before the graph changes. */
+  /** Verdicts that must arrive before the graph changes. */
   readonly awaited: readonly VerdictStatus[];
-  /** What did not come in time: it is shown as missing, and holds nothing up any more. */
+  /** Overdue verdicts. They are shown as missing and no longer block anything. */
   readonly missing: readonly VerdictStatus[];
 }
 

@@ -14,7 +14,7 @@ interface AtGate {
   readonly untilMs: number | null;
 }
 
-/** Only these bring a release whose relations nobody has admitted yet. */
+/** True for the requests that bring a release whose relations to other targets have not been admitted yet. */
 export const bringsRelease = ({ request }: TransactionRecord): boolean =>
   request.kind === 'up' || request.kind === 'rollback';
 
@@ -26,13 +26,13 @@ function clashes({ tx, e, plan }: Omit<AtGate, 'untilMs'>) {
   });
 }
 
-/** Why a plan cannot come beside what runs. */
+/** Why a plan conflicts with the running targets. */
 export const whyNotBeside = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): Refusal | null =>
   clashes({ tx, e, plan }).find(({ stage }) => stage === 'runs')?.why ?? null;
 
 /**
- * The gate before a start. A transaction is durable at this gate before it reads the others, so of two that race at
- * least one sees the other. If both do, the target with the first name waits for the other to give up.
+ * The gate before a start. A transaction is stored at this gate before it reads the others, so of two racing
+ * transactions at least one sees the other. If both do, the target whose name sorts first waits for the other to fail.
  */
 export function* passStartGate(at: AtGate): Fallible {
   const { tx, e, plan, untilMs } = at;
@@ -48,7 +48,7 @@ export function* passStartGate(at: AtGate): Fallible {
   yield* awaitProviders(at, 'start');
 }
 
-/** After a boot a restart waits for half of its time to start, and then starts without its providers (I9). */
+/** After a boot, a restart waits for its providers for half of its start deadline, then starts without them (I9). */
 function* letProvidersGoFirst(at: AtGate): Fallible {
   const untilMs = at.tx.clock.startedAt.monotonicMs + at.plan.deadlines.startMs / 2;
   if (isAfterBoot(at.tx) && !isPast(at.e, untilMs)) yield* awaitProviders({ ...at, untilMs }, 'start');
@@ -59,7 +59,7 @@ export function* passPromotionGate(at: AtGate): Fallible {
   if (at.tx.request.kind !== 'continuity') yield* awaitProviders(at, 'promotion');
 }
 
-/** Only the observer's word or a probe makes a provider Ready (I4). A change of a provider wakes the transaction. */
+/** Only an observer report or a probe makes a provider Ready (I4). A change in a provider wakes the transaction. */
 function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): Fallible {
   for (const need of plan.graph?.dependencies ?? []) {
     if (need.kind === 'optional' || (need.kind === 'required' && gate === 'start')) continue;
@@ -72,12 +72,12 @@ function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'prom
       const late = refusal('dependency-not-ready', `${path}.`, { remedy: `${remedy}; deploy again once it is Ready.` });
       yield fail(overdue(late, plan, tx.state.phase === 'warming' ? 'warmingMs' : 'startMs'));
     }
-    // A provider that is Ready again before its actor has looked wakes nobody.
+    // Poll too: if a provider becomes Ready again before its actor notices a change, no event fires.
     yield wait(`a provider: ${path}`, remedy, { untilMs, wakeAtMs: nextLookMs(e) });
   }
 }
 
-/** The targets that run and need this one, in words; `null` if there is none. */
+/** The names of the running targets that need this one, as text. `null` if there are none. */
 export function neededBy({ graph, target }: DeployEvidence): string | null {
   const needing = (graph?.neighbours ?? []).filter(
     ({ node, stage }) => stage === 'runs' && hardDependencies(node).some(({ provider }) => provider === target.target),

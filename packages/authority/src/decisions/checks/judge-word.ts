@@ -57,7 +57,8 @@ export function judgeWord(
   if (words.some(({ state }) => state === 'failed')) {
     return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'Its presence says failed.') };
   }
-  // For permissions the lease connection counts as soon as it speaks; before the grant only the observer does (I4).
+  // After the grant, a presence on the lease connection counts immediately. Before the grant, only the observer's
+  // report counts (I4).
   const relayedOnly = lease.granted === null && plan.state !== null && lease.alone !== true;
   const decisive = relayedOnly ? relayed?.present : (own ?? relayed?.present);
   if (decisive === null || decisive === undefined) return SILENT;

@@ -13,7 +13,7 @@ import { judgeClaim } from './claim.ts';
 import { readRows } from './rows.ts';
 import { endIsProvable, endsFirst } from './strategy.ts';
 
-/** What a deployment would displace: a stranded holder of the lease first, then what is admitted. */
+/** The replicas that a deployment would displace: first a stranded lease holder, then the admitted replica. */
 export const incumbentsOf = (e: Pick<DeployEvidence, 'target'>): readonly Replica[] =>
   [e.target.stranded, e.target.admitted].filter((replica) => replica !== null).map(bareReplica);
 
@@ -22,7 +22,7 @@ export type LeaseAtHand =
   | { readonly kind: 'refused'; readonly why: Refusal }
   | HeldUp;
 
-/** Nothing is granted until its cause has ended. */
+/** The lease is blocked. Nothing is granted until the cause is resolved. */
 export interface HeldUp extends Blocker {
   readonly kind: 'held-up';
   readonly what: string;
@@ -62,7 +62,8 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
   }
   const foreign = whyForeign(tx, e, plan);
   if (foreign !== null) return refusedOrHeld(tx, foreign, 'operator-required');
-  // A claim that this engine wrote for the intent at hand is the epoch to come, however often it is read meanwhile.
+  // If this engine wrote the claim for the current intent, the claim already holds the next epoch. Reading it again
+  // must not raise the epoch.
   const claimed =
     e.answers[`write-claim ${claim.highestEpoch}`]?.outcome.ok === true ? claim.highestEpoch - 1 : claim.highestEpoch;
   const epoch = Math.max(row.epoch, claimed, e.target.highestEpoch, leastEpoch(e.home)) + 1;
@@ -75,7 +76,7 @@ const refusedOrHeld = (tx: TransactionRecord, why: Refusal, incident: IncidentCo
     ? { kind: 'held-up', what: why.reason, incident, ...(why.code === 'migration-missing' && { remedy: why.remedy }) }
     : { kind: 'refused', why };
 
-/** Why nothing was granted, where the row names somebody whom our records do not know; `null` where it does not. */
+/** The refusal for a lease row that names a holder unknown to the records. `null` otherwise. */
 export function heldBySomebody(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -89,11 +90,14 @@ export function heldBySomebody(
   return lease.remedy === undefined ? why : { ...why, remedy: lease.remedy };
 }
 
-/** What an operator does about a holder whom no record explains. */
+/** The remedy for a lease holder that is not in the records. */
 export const setAsideBy = (target: string, activation: string): string =>
   `if it may end, idunn takeover ${target} --confirm ${activation} ends it; idunn inspect ${target} shows the lease`;
 
-/** A row that names an activation we neither run nor can prove gone is held, never overwritten (I1, I10). */
+/**
+ * If the row names an activation that Idunn does not run and cannot prove gone, Idunn waits and never overwrites the
+ * row (I1, I10).
+ */
 export function strangerHolds(
   e: Pick<DeployEvidence, 'target' | 'holder'>,
   row: LeasePosition,
@@ -119,7 +123,10 @@ export function untakeable(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
   return takenBy !== null && takenBy !== tx.id ? `${takenBy}, which owns the target` : null;
 }
 
-/** Describes an unrecorded launch that may run, as after restoring old records; `null` only if none was seen (I10). */
+/**
+ * Describes an unrecorded launch that may be running, such as after old records were restored. Returns `null` only if
+ * the check saw that there is none (I10).
+ */
 export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string | null {
   if (others.kind !== 'seen') {
     const because = others.kind === 'unknown' ? others.because : 'nobody answers';
@@ -137,7 +144,7 @@ export function heldApart({ others, target }: Pick<DeployEvidence, 'others' | 't
   return { incident: 'unrecorded-process', remedy };
 }
 
-/** Why nothing was launched; `null` where nobody was seen in its way. */
+/** The refusal for a launch that an unrecorded process blocked. `null` if no such process was seen. */
 export function keptApart(e: DeployEvidence): Refusal | null {
   const what = e.others.kind === 'seen' ? runsBeside(e) : null;
   return what === null
@@ -145,7 +152,7 @@ export function keptApart(e: DeployEvidence): Refusal | null {
     : { ...refusal('unrecorded-process', `Nothing was launched beside ${what}.`), remedy: heldApart(e).remedy };
 }
 
-/** Idunn refuses to stop a replica whose end it could never prove, because then nothing could serve (I7). */
+/** Idunn refuses to stop a replica whose exit it could never prove, because then nothing could serve (I7). */
 export function unprovableEnd(
   e: DeployEvidence,
   replicas: readonly Pick<Replica, 'plan' | 'handle'>[],

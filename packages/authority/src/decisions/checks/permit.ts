@@ -9,7 +9,7 @@ import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, failOn } from '../steps/steps.ts';
 import { whyNotTrusted } from './trust.ts';
 
-/** `deploy` brings a build to a target or gives it a larger share. `restart` keeps what was allowed going. */
+/** `deploy` brings a build to a target or raises its share. `restart` keeps an already permitted build running. */
 export type PermitPurpose = 'deploy' | 'restart';
 
 export interface PermitContext {
@@ -21,8 +21,8 @@ export interface PermitContext {
 type Barred = Pick<CommonEvidence, 'barred'>;
 
 /**
- * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine makes each
- * commit of the transaction require the build's record as this decision saw it.
+ * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine commits the
+ * transaction only if the build's record is unchanged since this decision read it.
  */
 export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPurpose): Fallible {
   yield* failOn(whyNotPermitted(e, subject.build, purpose));
@@ -30,7 +30,8 @@ export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPu
   const { verdict } = e.trust;
   const holds = verdict.kind === 'unknown' && purpose === 'deploy' && isInStages(tx);
   if (!holds) return yield* failOn(whyNotTrusted(verdict, purpose));
-  // A typing error ends no rollout. One that sees its policy unreadable stands still by itself, and keeps its share.
+  // A typo in the policy must not abort a rollout. A rollout that cannot read its policy pauses itself and keeps its
+  // share.
   if (e.rollout?.policy.kind === 'unknown') return;
   yield wait(verdict.why.reason, verdict.why.remedy, { untilMs: null, wakeAtMs: nextLookMs(e) });
 }

@@ -4,8 +4,8 @@ import type { Handover } from '../../records/handover.ts';
 import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
 
 /**
- * The successor's Ready receipt. An earlier receipt counts only while the observer is away (I4). A receipt for another
- * activation never counts (I5).
+ * The successor's Ready receipt. An earlier receipt counts only while the observer is unreachable (I4). A receipt for
+ * another activation never counts (I5).
  */
 export function receiptAtHand(e: DeployEvidence, handover: Handover): Correlation['ready'] {
   const { id } = handover.successor.launch;

@@ -8,7 +8,7 @@ import { type Act, act, persist } from '../steps/decision.ts';
 import { type CommonEvidence, can } from '../steps/evidence.ts';
 import { ask, type Steps } from '../steps/steps.ts';
 
-/** How long an answer stands. So an altered release is also checked again this often. */
+/** How long a check's result stays valid. An altered release is also rechecked at this interval. */
 export const RELEASE_CHECK_MS = 10_000;
 
 export interface CheckedFiles {
@@ -20,9 +20,9 @@ export interface CheckedFiles {
 type Release = Pick<Deployable, 'release'>;
 
 /**
- * Before a release starts again, its files are compared with its seal. Added files are set aside, and a changed or
- * missing one is refused (I2). A check that could not be made keeps nothing down (I9), and says so. `round` names the
- * start, so that none relies on the check of an earlier one. While the release `isInUse`, added files stay.
+ * Compares a release's files with its seal before it starts again. Added files are set aside, and a changed or missing
+ * file is refused (I2). If the check cannot run, the start proceeds with a warning (I9). `round` identifies the start,
+ * so that no start reuses an earlier check. While the release `isInUse`, added files stay in place.
  */
 export function* checkFiles(
   e: CommonEvidence,
@@ -45,8 +45,8 @@ export function* checkFiles(
 }
 
 /**
- * The same for a release that serves. It moves nothing, and answers the added files or `null`. A release that is gone
- * is refused too, because its process could not be started again (I7).
+ * Like `checkFiles`, for a serving release. Moves nothing, and returns the added files or `null`. Also refuses a
+ * missing release, because its process could not be started again (I7).
  */
 export function* checkServingFiles(
   e: CommonEvidence,
@@ -62,11 +62,11 @@ export function* checkServingFiles(
   return why.code === 'release-missing' ? refused({ ...why, remedy }) : ok(null);
 }
 
-/** The replicas of a target run from one directory, and never end together. */
+/** The replicas of a target run from one directory and never all stop at once. */
 export const isSharedByReplicas = ({ target }: CommonEvidence, { release }: Release, { replicas = 1 }: Plan): boolean =>
   isFurther(target.target) || (replicas > 1 && onDuty(target)?.release === release);
 
-/** A later step may outlast the check's answer, so its warning is recorded at once. */
+/** Records the warning immediately, because the check's result may expire during a later step. */
 export function* recordWarning(tx: TransactionRecord, { warning }: CheckedFiles): Steps {
   if (warning !== undefined && !tx.warnings?.includes(warning)) yield persist(tx.state, { warnings: [warning] });
 }

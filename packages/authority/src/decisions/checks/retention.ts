@@ -8,7 +8,9 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 export const admissionsOf = ({ admissions, admitted }: TargetRecord): readonly Admission[] =>
   admissions ?? (admitted === null ? [] : [admissionFor(admitted, null)]);
 
-/** Like `admissionsOf`, with the state's schema. An older record gets the list before it loses what is admitted. */
+/**
+ * Like `admissionsOf`, with the state's schema. An older record gets the list before its admitted replica is removed.
+ */
 export function admissionsToStore(e: DeployEvidence): readonly Admission[] {
   const { admissions, admitted } = e.target;
   return admissions ?? (admitted === null ? [] : [admissionFor(admitted, planOf(e, admitted.plan).state)]);
@@ -21,8 +23,8 @@ function admissionFor(admitted: Admitted, state: Plan['state']): Admission {
 }
 
 /**
- * Keeps a candidate's release, so that a second attempt needs no build. Candidates get the room that the admissions
- * leave, and at least one place: however many fail, they never displace a release that served (F4).
+ * Retains a candidate's release, so that a second attempt needs no build. Candidates get the slots that admissions
+ * leave free, and at least one. Failed candidates never displace a release that served (F4).
  */
 export function withCandidate(target: TargetRecord, release: Digest, plan: Plan): Pick<TargetRecord, 'retained'> {
   const room = Math.max(1, limitOf(plan) - admissionsOf(target).length);
@@ -48,5 +50,5 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
 
 const limitOf = ({ retainReleases }: Plan): number => Math.min(retainReleases, RETAINED_LIMIT);
 
-/** A later transaction has made this release its candidate, and so owns what is published about it. */
+/** True if a later transaction has made this release its candidate, and so owns what is published about it. */
 export const isCandidate = ({ retained }: TargetRecord, release: Digest): boolean => retained[0] === release;

@@ -9,10 +9,13 @@ export interface RouteTrouble {
   readonly detail: string;
 }
 
-/** Nobody tells of changes in the operator's proxy or firewall, so such a route has to be looked at. */
+/**
+ * True if the route depends on the operator's proxy or firewall. Those send no change events, so the route must be
+ * polled.
+ */
 export const leansOnOthers = ({ proxy, firewall }: RouteContract): boolean => proxy !== undefined || firewall === true;
 
-/** What is amiss with the proxy that carries a route, and with its allow. */
+/** Problems with the proxy that carries a route, and with the route's firewall rule. */
 export function routeTroubles(contract: RouteContract, served: Evidence<RouteState>): readonly RouteTrouble[] {
   if (served.kind === 'absent') return [];
   if (served.kind === 'unknown') {

@@ -2,10 +2,10 @@ import type { Evidence } from '@idunn/kernel';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import type { LeaseMove, LeasePosition } from '../../records/handover.ts';
 
-/** What the rows of all stores say together. */
+/** The combined reading of the lease rows of all stores. */
 export type RowsReading =
   | { readonly kind: 'uniform'; readonly position: LeasePosition }
-  /** The move was begun in some stores and not ended in all. */
+  /** The move has begun in some stores and has not finished in all of them. */
   | { readonly kind: 'moving' }
   | { readonly kind: 'differing'; readonly detail: string };
 
@@ -13,7 +13,8 @@ export const samePosition = (a: LeasePosition, b: LeasePosition): boolean =>
   a.epoch === b.epoch && a.activation === b.activation;
 
 /**
- * Reads the rows against a move that may be under way. Rows that no such move explains differ, and nothing is granted.
+ * Interprets the rows, given a move that may be in progress. Rows that the move does not explain are `differing`, and
+ * nothing is granted.
  */
 export function readRows(rows: LeaseRows, move: LeaseMove | null): RowsReading {
   const list = Object.values(rows);
@@ -22,7 +23,8 @@ export function readRows(rows: LeaseRows, move: LeaseMove | null): RowsReading {
   const position = { epoch: first.epoch, activation: first.activation };
   const uniform = list.every((row) => samePosition(row, position));
   const halfway = move !== null && { epoch: move.to.epoch, activation: null };
-  // Revoked everywhere on the way to a grant is a move that goes on, not a row that names nobody.
+  // If every store is revoked on the way to a grant, the move is still in progress. The rows do not mean that the lease
+  // is free.
   if (halfway && move.to.activation !== null && uniform && samePosition(position, halfway)) return { kind: 'moving' };
   if (uniform) return { kind: 'uniform', position };
   const explained =
@@ -33,7 +35,7 @@ export function readRows(rows: LeaseRows, move: LeaseMove | null): RowsReading {
   return { kind: 'differing', detail: detail.join(', ') };
 }
 
-/** The position that every store's row names; `null` if the rows differ or were not seen. */
+/** The position that the rows of all stores agree on. `null` if the rows differ or were not read. */
 export function agreedPosition(rows: Evidence<LeaseRows>): LeasePosition | null {
   const reading = rows.kind === 'seen' ? readRows(rows.value, null) : null;
   return reading?.kind === 'uniform' ? reading.position : null;

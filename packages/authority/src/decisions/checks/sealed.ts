@@ -36,7 +36,7 @@ export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: Observ
   return null;
 }
 
-/** What was observed is the process that was started, whatever program and presence agree on (I2, I4). */
+/** Refuses an observed process that is not the one Idunn started, even if its program and presence match (I2, I4). */
 function otherProcess(handle: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
   if (seen.changed !== undefined) {
     return refusal('runtime-identity-mismatch', `${seen.changed}.`, { remedy: 'Deploy again, and leave it to Idunn.' });
@@ -50,7 +50,7 @@ function hostInterpreter({ launch }: Plan): HostInterpreter | null {
   return program.kind === 'interpreter' && program.origin === 'host' ? program : null;
 }
 
-/** The host's interpreter that runs here is not the one that was sealed; `null` while it is. */
+/** Returns the sealed host interpreter if a different one is running. Returns `null` if it is unchanged. */
 export function interpreterChanged(plan: Plan, { observed }: Pick<ObservedLaunch, 'observed'>): HostInterpreter | null {
   const sealed = hostInterpreter(plan);
   return sealed === null || observed.gate === 'waiting' || observed.executable === sealed.digest ? null : sealed;

@@ -10,17 +10,20 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 /** A launcher waits for the grant before it starts the program. */
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
-/** The program speaks the lease protocol: it can relinquish, and it can echo a nonce. */
+/** The program implements the lease protocol: it can relinquish the lease and echo a nonce. */
 export const speaksLease = (plan: Plan): boolean => plan.state?.lease === 'rows';
 
-/** The epoch cannot fence here: a store or a program checks no row, or the two keep their rows in different places. */
+/**
+ * True if the epoch cannot fence: a store or a program checks no lease row, or the two plans keep their rows in
+ * different places.
+ */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {
   if (successor.state === null || predecessor.state === null) return false;
   const strongest = [successor.state.fence, predecessor.state.fence].includes('tree-empty');
   return strongest || successor.state.lease !== predecessor.state.lease;
 }
 
-/** Whether the predecessors end before the successor may run, or before it may be granted anything. */
+/** Whether the predecessors must exit before the successor may run or receive a grant. */
 export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly Replica[]): boolean =>
   standsAlone(plan) ||
   plan.state?.fence === 'tree-empty' ||
@@ -29,7 +32,7 @@ export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly 
     return standsAlone(other) || fencedByTree(plan, other);
   });
 
-/** The same of a handover, in either direction. */
+/** `endsFirst` for a handover in either direction. */
 export const handoverEndsFirst = (
   e: DeployEvidence,
   { successor, predecessors, migrates, stopsFirst }: Handover,
@@ -42,6 +45,9 @@ export const handoverStandsAlone = (
 ): boolean =>
   migrates ?? stopsFirst ?? [successor.subject, ...predecessors].some(({ plan }) => standsAlone(planOf(e, plan)));
 
-/** The end of its whole tree can be seen: it has a control group, or its binding calls it a single process (I10). */
+/**
+ * True if Idunn can prove that the whole process tree has exited: it has a control group, or its binding declares a
+ * single process (I10).
+ */
 export const endIsProvable = (e: DeployEvidence, { plan, handle }: Pick<Replica, 'plan' | 'handle'>): boolean =>
   provesAllProcessesGone(handle) || planOf(e, plan).launch.singleProcess;

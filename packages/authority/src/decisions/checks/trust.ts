@@ -1,7 +1,7 @@
 import { type Digest, type Outcome, type Refusal, refusal } from '@idunn/kernel';
 import type { NamedPolicy, TrustFacts } from '@idunn/release';
 
-/** What the policy of this moment says of a build. `stops`: it says `lapsed = "stop"`. */
+/** The current policy's verdict on a build. `stops` is true if the policy sets `lapsed = "stop"`. */
 export type TrustVerdict =
   | { readonly kind: 'trusted'; readonly policy: string; readonly facts: TrustFacts }
   | { readonly kind: 'refused'; readonly why: Refusal; readonly stops: boolean }
@@ -16,7 +16,7 @@ export interface TrustEvidence {
 export const policyUnreadable = (because: string): Refusal =>
   refusal('policy-unreadable', `The policy cannot be read: ${because}`);
 
-/** `null`: the target has no rules of trust, and the build needs none. */
+/** Returns `null` if the target has no trust rules and the build needs none. */
 export function verdictOf(policy: NamedPolicy | null, judged: Outcome<TrustFacts>): TrustVerdict | null {
   if (judged.ok)
     return policy?.trust === undefined ? null : { kind: 'trusted', policy: policy.name, facts: judged.value };
@@ -25,7 +25,10 @@ export function verdictOf(policy: NamedPolicy | null, judged: Outcome<TrustFacts
   return { kind: 'refused', why, stops: policy?.trust?.lapsed === 'stop' };
 }
 
-/** A deployment needs a pass. Only a refusal under `lapsed = "stop"` ends what was allowed before (I9, I10). */
+/**
+ * A deployment needs a trusted verdict. A build that was already allowed is stopped only by a refusal under `lapsed =
+ * "stop"` (I9, I10).
+ */
 export function whyNotTrusted(verdict: TrustVerdict, purpose: 'deploy' | 'restart'): Refusal | null {
   if (verdict.kind === 'trusted') return null;
   return purpose === 'deploy' || (verdict.kind === 'refused' && verdict.stops) ? verdict.why : null;

@@ -5,8 +5,8 @@ import { type Admission, lastServed, type TargetRecord } from '../../records/tar
 import { admissionsOf } from './retention.ts';
 
 /**
- * The release that a rollback goes to. `to` is the beginning of its build, commit, release or incarnation. Without `to`
- * it is the release that served before the present one.
+ * Chooses the release for a rollback. `to` is a prefix of its build, commit, release or incarnation id. Without `to`,
+ * it chooses the release that served before the current one.
  */
 export function chooseRelease(target: TargetRecord, to: string | null): Outcome<Admission> {
   const admissions = admissionsOf(target);
@@ -23,7 +23,7 @@ export function chooseRelease(target: TargetRecord, to: string | null): Outcome<
   if (latest === undefined) {
     return refused(refusal('release-not-retained', `No retained release of ${name} is ${to}.`, { remedy }));
   }
-  // One commit under several settings is several releases; the latest is meant.
+  // One commit with different settings gives several releases. Choose the latest.
   if (named.every(({ revision }) => revision === latest.revision)) return ok(latest);
   return refused(refusal('rollback-ambiguous', `${to} fits ${named.length} releases of ${name}.`));
 }
@@ -32,8 +32,8 @@ const idsOf = (one: Admission): readonly string[] => [one.build, one.revision, o
 const digitsOf = (id: string): string => id.slice(id.lastIndexOf(':') + 1);
 
 /**
- * Why the state has moved on for good; `null` if the release accepts every schema that was written since it served. The
- * lease row names only the latest of them, but also that of a holder that was never admitted.
+ * Why the release can no longer run on the state. Returns `null` if the release accepts every schema written since it
+ * served. The lease row names only the latest schema, but it also covers a holder that was never admitted.
  */
 export function whyStateMovedOn(
   target: TargetRecord,

@@ -21,7 +21,7 @@ import { currentLaunch, type HandoverContext } from './progress.ts';
 import { earlierHoldWithinMs } from './route-hold.ts';
 import { firstWriteDueMs, writeGapMs } from './write-gap.ts';
 
-/** The steps since the fence logged nothing, to keep the write gap short. One commit logs their phases now. */
+/** Logs the phases since the fence in one commit. Those steps log nothing themselves, to keep the write gap short. */
 export function* recordPhases({ kind, e, state, handover, plan }: HandoverContext, epoch: number | null): Steps {
   if (handover.direction === 'back' || state.phase === 'returning' || state.phase === 'route-observed') return;
   if (kind === 'restart') yield persist({ ...state, phase: 'route-observed' });
@@ -35,7 +35,7 @@ export function* recordPhases({ kind, e, state, handover, plan }: HandoverContex
     line('route-published', plan.route !== null),
     line('route-observed', plan.route !== null),
   ];
-  // With the receipt recorded, the next engine can finish even if the observer is away.
+  // With the receipt recorded, the next engine can finish even if the observer is unreachable.
   const proven = { ...handover, receipt: receiptAtHand(e, handover) };
   const foreignMs = ownActivationMs(e) + (kind === 'deployment' ? longestSettleMs(plan.launch.companions) : 0);
   yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs });
@@ -54,7 +54,7 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
   const { subject, launch } = h.handover.successor;
   const heldWithinMs = earlierHoldWithinMs(h);
   const earlier = heldWithinMs === null ? {} : { heldWithinMs };
-  // Without state there is no rehearsal, so Idunn looks for databases of the candidate itself.
+  // A target without state has no rehearsal, so Idunn searches the candidate itself for databases.
   const search = h.kind === 'deployment' && startKindOf(plan) === 'overlapping' ? { searches: subject.release } : {};
   const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier, ...search } as const;
   const what = 'lease and route, each read again';
@@ -72,7 +72,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
   const { tx, e, state, handover } = h;
   const launch = currentLaunch(h);
   const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
-  // The proxy counts requests only from a hold on.
+  // The proxy starts counting requests only when a hold begins.
   const wasHeld = e.answers['hold-route']?.outcome.ok === true || earlierHoldWithinMs(h) !== null;
   const counted = report !== null && wasHeld ? { requests: report } : {};
   const admitted = { ...replica, ...admissionOf(h), runningSince: e.now };

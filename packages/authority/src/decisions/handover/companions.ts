@@ -8,16 +8,17 @@ import { isGone, planOf } from '../steps/evidence.ts';
 import { ask, attempt, bestEffort, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
 
-/** How often a companion is looked at while it settles. */
+/** Polling interval for a companion while it settles. */
 const LOOK_MS = 250;
 
 /**
- * The predecessors' companions and jobs end while their main process still serves, so one that ends slowly holds up
- * no request. This is no fence: where there is state, they are still seen gone before the row moves (I1).
+ * Stops the predecessors' companions and jobs while their main process still serves, so that a slow exit delays no
+ * request. This is not a fence: for a target with state, Idunn still confirms their exit before the lease row moves
+ * (I1).
  */
 export function* stopCompanions(h: HandoverContext): Fallible {
   const { e, handover, plan } = h;
-  // What failed is stopped whole, at once.
+  // A failed candidate is stopped with all its processes at once.
   if (h.kind === 'return' && handoverEndsFirst(e, handover)) return;
   const graceMs = h.kind === 'deployment' ? plan.deadlines.stopMs : plan.deadlines.relinquishMs;
   for (const { document, plan: digest } of handover.predecessors) {
@@ -30,12 +31,12 @@ export function* stopCompanions(h: HandoverContext): Fallible {
 }
 
 /**
- * A deployment is admitted only once every companion has run for its settling time. They start after the grant (I1),
- * and after the route has moved, so that they do not lengthen the gap. A restart or a return waits for none of them:
- * continuity starts them, and one that keeps failing does not keep the service down (I9).
+ * A deployment is admitted only after every companion has run for its settling time. Companions start after the grant
+ * (I1) and after the route has moved, so they do not lengthen the gap. A restart or a return does not wait for them.
+ * Continuity starts them, and a companion that keeps failing does not keep the service down (I9).
  */
 export function* startCompanions(h: HandoverContext): Fallible {
-  // Without state, nothing has stopped the old ones yet.
+  // For a target without state, the old companions have not been stopped yet.
   yield* stopCompanions(h);
   if (h.kind !== 'deployment') return;
   yield* together((h.plan.launch.companions ?? []).map((companion) => settle(h, companion)));
@@ -61,7 +62,7 @@ function* settle(h: HandoverContext, { name, settleMs }: Companion): Fallible {
   yield retryAfter(e, effect, wait(what, remedy, { untilMs, wakeAtMs }));
 }
 
-/** The companion that a missed deadline waited for; `null` if it was something else. */
+/** The companion that caused a missed deadline. `null` if the cause was something else. */
 export function unsettled({ e, plan, handover }: HandoverContext): string | null {
   const late = plan.launch.companions?.find(({ name, settleMs }) => {
     const outcome = e.answers[companionKey(handover.successor.launch.id, name, 1)]?.outcome;

@@ -46,7 +46,7 @@ export function* moveLease(h: HandoverContext): Steps<Decision> {
   const moving = waitingFor(h, 'the lease row to move');
   const answer = yield* retryForever(h.e, effect, moving);
   if (answer.kind !== 'busy') return repeat(h.e, effect, moving);
-  // The incumbent may be what locks the database.
+  // The incumbent may hold the database lock.
   if (move.from.activation !== null) yield* stopTree(h, move.from.activation);
   return repeat(h.e, effect, waitingFor(h, `the database of store ${answer.store}, which somebody holds`));
 }
@@ -67,7 +67,7 @@ export function* stopPredecessors(h: HandoverContext): Fallible {
   yield* together([...named].flatMap((id) => (id === null || id === successor.launch.id ? [] : [stopTree(h, id)])));
 }
 
-/** A gated program that ran before its grant gets none, so Idunn looks once more before the row moves (I1). */
+/** A gated program that ran before its grant must not get one. Idunn checks again before the row moves (I1). */
 function* checkStillAtGate(h: HandoverContext): Fallible {
   const { subject, launch } = h.handover.successor;
   if (launch.step !== 'current' || launch.observed.gate !== 'waiting') return;
@@ -85,7 +85,7 @@ function* relinquish(h: HandoverContext, activation: string): Steps {
   const request = { activation, requestId, epoch: move.from.epoch, termMs, withinMs: Math.ceil(termMs / 2) };
   const effect = { kind: 'relinquish', ...request } as const;
   const isAsked = isRunning(h.e, effect) || answerTo(h.e, effect) !== undefined;
-  // From here on the holder rejects writes, and such a proxy passes the rejection to its client.
+  // After this the holder rejects writes, and this kind of proxy would pass the rejections on to clients.
   if (can(h.e).protectsOpenRequests === false && !isAsked) yield* letFinish(h);
   yield* bestEffort(h.e, effect, `${activation} to finish its writes`, 1);
 }

@@ -33,7 +33,7 @@ export function* grant(h: HandoverContext, epoch: number | null): Fallible {
   const open = { kind: 'open-channel', handle } as const;
   const push = { kind: 'grant', grant: { activation: id, stateId: plan.state.stateId, epoch } } as const;
   const pushed = answerTo(e, push)?.outcome;
-  // A gate opens once. An incumbent that outlived a handover which was given up must be launched anew (I9).
+  // A gate opens only once. An incumbent that survived an abandoned handover must be relaunched (I9).
   if (pushed?.ok === false && pushed.refusal.code === 'gate-opened-otherwise') yield fail(pushed.refusal);
   const connecting = waitingFor(h, 'the lease connection');
   yield* retryForever(e, open, connecting);
@@ -41,7 +41,7 @@ export function* grant(h: HandoverContext, epoch: number | null): Fallible {
   yield* retryForever(e, push, waitingFor(h, 'the delivery of the grant'));
 }
 
-/** The connection closed between its opening and the grant. */
+/** True if the connection closed after it was opened and before the grant. */
 function foundNoConnection(e: DeployEvidence, open: EffectOf<'open-channel'>, grant: EffectOf<'grant'>): boolean {
   const [opened, granted] = [answerTo(e, open), answerTo(e, grant)];
   if (opened === undefined || granted === undefined || granted.outcome.ok) return false;
@@ -64,12 +64,12 @@ export function* passGate(h: HandoverContext): Fallible {
   yield* failOn(otherBinary({ plan, release, back }, launch.handle, observed));
   const publication = { kind: 'publish-activation', document: launch.document, observed } as const;
   const what = 'the observer to accept the running activation';
-  // The way back needs no observer. Continuity tells an absent one later.
+  // A rollback needs no observer. If the observer is unreachable, continuity publishes the activation later.
   yield* back ? bestEffort(e, publication, what, 1) : retryForever(e, publication, waitingFor(h, what));
   yield amend(h, { successor: { subject, launch: { ...launch, observed } } });
 }
 
-/** The successor signs that it is `active` under exactly the granted epoch. */
+/** Waits for the successor's signed `active` presence under exactly the granted epoch. */
 export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible {
   const { e, handover } = h;
   const launch = currentLaunch(h);
@@ -77,11 +77,11 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   const judged = judgeWord(e, h.plan, launch.id, { granted: epoch, ...(back ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind === 'active') return;
-  // Without state, a receipt from before the observer went away proves it too.
+  // For a target without state, a receipt from before the observer disconnected is also proof.
   if (judged.kind === 'silent' && epoch === null && receiptAtHand(e, handover)?.epoch === null) return;
   const what = `${launch.id} to be active${epoch === null ? '' : ` under epoch ${epoch}`}`;
   if (back && epoch === null) {
-    // No grant has opened the connection, and the way back asks no observer (I4).
+    // No grant has opened the connection, and a rollback does not use the observer (I4).
     yield* retryForever(e, { kind: 'open-channel', handle: launch.handle }, waitingFor(h, what));
   }
   yield waitFor(h, what);
@@ -94,8 +94,8 @@ export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {
 }
 
 /**
- * Going forward, a route that names the successor is done, even if the proxy's answer was lost. Going back, Idunn
- * always stages, because that voids a forward publication which may still reach the proxy (I3).
+ * Going forward, the step is done once the route names the successor, even if the proxy's reply was lost. Going back,
+ * Idunn always stages, because staging invalidates a forward publication that may still reach the proxy (I3).
  */
 export function* publishRoute(h: HandoverContext): Steps {
   const { e, handover, untilMs } = h;
@@ -110,10 +110,10 @@ export function* publishRoute(h: HandoverContext): Steps {
   yield* retryForever(e, publication, publishing);
 }
 
-/** How many contrary observations outweigh the proxy's answer that it published. */
+/** The number of contradicting observations that override the proxy's report of a successful publication. */
 const SEEN_OTHERWISE = 2;
 
-/** The proxy lost the stage, or was repeatedly seen to serve another launch after it answered. */
+/** True if the proxy lost the staged route, or was repeatedly seen serving another launch after it reported success. */
 function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf<'publish-route'>): boolean {
   const published = answerTo(e, publication);
   if (published === undefined) return false;
@@ -147,13 +147,16 @@ export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): 
   yield repeat(e, effect, { what: `${what}: ${answered}`, untilMs });
 }
 
-/** What counts as served: a connection, a good answer, or any answer where the health contract names no request. */
+/**
+ * What counts as served: a TCP connection, a successful response, or any response if the health contract defines no
+ * request.
+ */
 function isGood({ route, health }: Plan, status: number | null): boolean {
   if (route?.protocol === 'tcp') return true;
   if (status === null) return false;
   if (health.path === null) return true;
   const probe = health.kind === 'attended' ? health.probe : null;
   const passesProbe = probe?.kind === 'http' && probe.path === health.path && probe.statuses.includes(status);
-  // A proxy makes answers from 500 on by itself.
+  // A status of 500 or above may come from the proxy itself.
   return (status >= 200 && status < 300) || (passesProbe && status < 500);
 }

@@ -32,8 +32,9 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
 }
 
 /**
- * On the way back the row may name another launch of ours: a later one, or an earlier one from a restored copy of the
- * state. Idunn moves the lease only once that launch is seen gone, because it may hold the replaced files open.
+ * During a rollback the row may name another launch of this fleet: a later one, or an earlier one from a restored copy
+ * of the state. Idunn moves the lease only after that launch is confirmed gone, because it may hold the replaced files
+ * open.
  */
 function leftBehind(h: HandoverContext): { readonly position: LeasePosition; readonly gone: boolean } | null {
   const { e, handover } = h;
@@ -58,20 +59,20 @@ export function* checkDeadline(h: HandoverContext): Steps {
   yield decideBy(abandon(h, isExpired(h.tx) ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
 }
 
-/** The deadlines of a handover add up. This one is for the step that it has not finished. */
+/** A handover's deadlines are cumulative. Returns the deadline of the unfinished step. */
 function missedDeadline({ e, handover, progress }: HandoverContext): keyof PhaseDeadlines {
   if (progress.at === 'granted') return e.marks.reached['route-published'] === undefined ? 'readyMs' : 'routeMs';
   if (progress.at !== 'relaunched') return 'handoverMs';
   return handover.successor.launch.step === 'current' ? 'warmingMs' : 'startMs';
 }
 
-/** Explains a missed deadline by how far the handover came. */
+/** Explains a missed deadline by how far the handover got. */
 function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   const { relaunches, spent } = h.handover;
   const apart = besideNobody(h) === null ? null : keptApart(h.e);
   if (apart !== null) return apart;
   if (relaunches > 0 && where.at !== 'granted') {
-    // On the way back a launch is ended for whatever is wrong with it: it need not have exited (I10).
+    // During a rollback Idunn stops a launch for any fault, so the launch may not have exited by itself (I10).
     if (h.persistent) return neverLasting(h.handover);
     return refusal('candidate-exited', `It ended ${relaunches} times after its grant, last ${spent.at(-1) ?? 'once'}.`);
   }

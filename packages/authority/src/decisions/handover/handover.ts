@@ -15,8 +15,8 @@ import { holdRoute, keepHolding } from './route-hold.ts';
 import { recover, runSuccessor } from './successor.ts';
 
 /**
- * The whole handover, for a deployment, a restart and the way back alike. Its intent is already durable, and the lease
- * row says how far it has come (I6). A step that the target does not need, for lack of state or a route, does nothing.
+ * The whole handover, shared by deployments, restarts and rollbacks. Its intent is already durable, and the lease row
+ * shows its progress (I6). Steps for state or a route do nothing if the target has none.
  */
 function* handOver(h: HandoverContext): Fallible<Decision> {
   yield* checkPermit(h);
@@ -45,11 +45,11 @@ function* handOver(h: HandoverContext): Fallible<Decision> {
   return { ...admit(h, epoch, confirmation), reached: 'route-observed' };
 }
 
-/** Runs the handover. If a step fails, `recover` launches the successor again or chooses the way back. */
+/** Runs the handover. If a step fails, `recover` relaunches the successor or rolls back. */
 export function decideHandover(h: HandoverContext): Decision {
   const superseded = giveWayIfStuck(h).next();
   if (superseded.done !== true) return superseded.value;
-  // Half a move is finished even past the deadline, because the way back needs rows that agree (I6, I9).
+  // Finish a partial lease move even past the deadline, because a rollback needs rows that agree (I6, I9).
   const isOverdue = h.progress.at === 'moving' && !h.persistent && isPast(h.e, h.untilMs);
   const next = decideBy(handOver(isOverdue ? { ...h, untilMs: null } : h));
   const decision = next.kind === 'failure' ? decideBy(recover(h, next.why)) : next;

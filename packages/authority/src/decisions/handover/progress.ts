@@ -12,7 +12,7 @@ import { deadlineMs } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 
-/** What every step of a handover knows. */
+/** Context for every step of a handover. */
 export interface HandoverContext {
   readonly kind: 'deployment' | 'restart' | 'return';
   readonly tx: TransactionRecord;
@@ -23,17 +23,17 @@ export interface HandoverContext {
   readonly plan: Plan;
   readonly progress: HandoverProgress;
   readonly untilMs: number | null;
-  /** No way back is left, so Idunn launches a failed successor again for ever (I9). */
+  /** No rollback is possible, so Idunn relaunches a failed successor indefinitely (I9). */
   readonly persistent: boolean;
 }
 
-/** How far the handover has come, according to the lease row. */
+/** The handover's progress, according to the lease row. */
 export type HandoverProgress =
   | { readonly at: 'granted'; readonly epoch: number | null }
-  /** The row reads as it did when the move was intended. */
+  /** The row is unchanged since the intent was recorded. */
   | { readonly at: 'before-move'; readonly row: LeasePosition }
   | { readonly at: 'moving' }
-  /** The successor was relaunched: a new move is to be intended once it warms. */
+  /** The successor was relaunched. A new move is recorded once it is warming. */
   | { readonly at: 'relaunched'; readonly row: LeasePosition | null }
   | { readonly at: 'unreadable'; readonly detail: string };
 
@@ -51,8 +51,8 @@ export function handoverContext(
 }
 
 /**
- * A deployment's furthest phase gets its own time, capped by the sum of all phases since the intent. Only the cap
- * applies after a relaunch, on another machine, or if this engine did not see the phase begin.
+ * The furthest phase of a deployment gets its own deadline, capped by the sum of all phases since the intent. Only the
+ * cap applies after a relaunch, on another machine, or if this engine did not see the phase begin.
  */
 function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null {
   const { tx, e, handover, plan } = h;
@@ -75,7 +75,7 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   return Math.min(capMs, enteredMs + plan.deadlines[own] + startingMs + withCompanionsMs);
 }
 
-/** The time that old companions and jobs may take to end, and new companions to settle, comes on top of a deadline. */
+/** Time added to a deadline for old companions and jobs to exit, and for new companions to settle. */
 function companionsMs({ e, handover, plan: { launch, deadlines } }: Omit<HandoverContext, 'untilMs'>): number {
   const stops = handover.predecessors.some(({ plan }) => joinedNames(planOf(e, plan).launch).length > 0);
   const startMs = launch.companions === undefined ? 0 : deadlines.startMs + longestSettleMs(launch.companions);
@@ -102,7 +102,7 @@ export function currentLaunch({ handover }: HandoverContext): ObservedLaunch {
 export const amend = (h: HandoverContext, change: Partial<Handover>): Persist =>
   persist({ ...h.state, passage: { ...h.handover, ...change } });
 
-/** Once an intent exists, the lease row says where the transaction stands, never the recorded phase (I6). */
+/** Once an intent exists, progress comes from the lease row, never from the recorded phase (I6). */
 export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgress {
   const { launch } = handover.successor;
   const { move } = handover;
@@ -132,10 +132,10 @@ export function holderIn(e: DeployEvidence, handover: Handover): Replica | null 
   return replicaOf(subject, launch, where.epoch, handover.echoed.includes(launch.id));
 }
 
-/** A move to a launch of the successor was intended, so it may have written. */
+/** True if a move to a launch of the successor was recorded, so the successor may have written. */
 export const mayBeGranted = ({ held, move }: Handover): boolean => held !== undefined || move?.to.activation !== null;
 
-/** The row has moved since the intent, or cannot be read and so may name anybody (I10). */
+/** True if the row has moved since the intent, or is unreadable and so may name any activation (I10). */
 export const mayHaveMoved = (where: HandoverProgress, origin: LeasePosition | null): boolean =>
   origin !== null && !('row' in where && where.row !== null && samePosition(where.row, origin));
 

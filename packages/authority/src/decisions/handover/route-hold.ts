@@ -7,14 +7,17 @@ import { answerTo, can, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
 import type { HandoverContext } from './progress.ts';
 
-/** The time between SIGTERM and SIGKILL inside a handover. */
+/** The time between SIGTERM and SIGKILL during a handover. */
 export const graceMs = ({ state, deadlines }: Plan): number =>
   state === null ? deadlines.stopMs : deadlines.relinquishMs;
 
-/** The way back launches the incumbent once. A program that needs more launches than this is unlikely to stay up. */
+/** A rollback launches the incumbent once. A program that needs more relaunches than this is unlikely to stay up. */
 const HOPEFUL_RELAUNCHES = 2;
 
-/** Somebody served, and a successor is expected. Clients of a program that keeps crashing get their 503 soon. */
+/**
+ * True if a process was serving and a successor is expected. Clients of a program that keeps crashing get their 503
+ * quickly.
+ */
 const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
   kind !== 'restart' &&
   state.stuck === null &&
@@ -22,8 +25,9 @@ const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
   (kind === 'return' || handover.predecessors.length > 0);
 
 /**
- * A hold has two times. During `termMs` the router sends no request to any member. It is short, so that an old process
- * that still runs gets requests again soon if the daemon dies. `waitMs` is how long a request may wait for a member.
+ * A hold has two durations. During `termMs` the router sends no request to any member. `termMs` is short, so that a
+ * surviving old process soon gets requests again if the daemon dies. `waitMs` is how long a request may wait for a
+ * member.
  */
 function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
   const { tx, e, plan } = h;
@@ -45,7 +49,7 @@ function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
 const stopsNobody = ({ e, handover }: HandoverContext): boolean =>
   handover.move?.from.activation === null && !handoverEndsFirst(e, handover);
 
-/** How long ago an engine that has died may have begun this handover's hold; `null` if none can have. */
+/** How long ago a crashed engine may have begun this handover's hold. `null` if no earlier hold is possible. */
 export function earlierHoldWithinMs(h: HandoverContext): number | null {
   const { tx, e, handover } = h;
   const hold = holdOf(h);
@@ -69,8 +73,8 @@ export function* holdRoute(h: HandoverContext): Steps {
 }
 
 /**
- * If the incumbent stops first, the gap lasts as long as the candidate's start. Idunn renews the hold meanwhile, so
- * that a late request waits as long as an early one. It also ends a long hold that is no longer worth it.
+ * If the incumbent stops first, the gap lasts until the candidate has started. Idunn renews the hold meanwhile, so that
+ * a late request waits as long as an early one. It also ends a long hold once waiting is no longer useful.
  */
 export function keepHolding(h: HandoverContext, decision: Decision): Decision {
   const effect = holdOf(h);
@@ -104,7 +108,7 @@ export function* letFinish(h: HandoverContext): Steps {
     const count = { kind: 'in-flight', route: hold.route, incarnation } as const;
     const answered = answerTo(e, count);
     const isFresh = answered !== undefined && answered.atMs >= held.atMs;
-    // An expired hold is renewed, unless the proxy is so slow that every count outlasts a hold.
+    // Renew an expired hold, unless the proxy is so slow that every request count takes longer than a hold.
     if (isPast(e, lapsedMs) && !(isFresh && answered.atMs >= lapsedMs)) yield act(hold);
     if (!isFresh) return yield act(count);
     const isIdle = can(e).countsOpenRequests && answered.outcome.ok && answered.outcome.value === 0;

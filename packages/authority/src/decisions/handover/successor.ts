@@ -16,12 +16,12 @@ import { stopPredecessors } from './fence.ts';
 import { amend, type HandoverContext, holderIn, mayAbort, mayBeGranted } from './progress.ts';
 import { holdRoute } from './route-hold.ts';
 
-/** The successor must be running. It is launched here if it cannot overlap, or if its last launch ended. */
+/** Ensures that the successor is running. Launches it if it cannot overlap, or if its last launch exited. */
 export function* runSuccessor(h: HandoverContext): Fallible {
   const { e, progress } = h;
   const { id } = h.handover.successor.launch;
   if (progress.at === 'relaunched') yield decideBy(launchSuccessor(h, progress.row));
-  // Half a move is finished even for a dead successor.
+  // Finish a partial lease move even if the successor is dead.
   if (progress.at !== 'moving' && isGone(e, id)) yield fail(exited(id));
 }
 
@@ -36,7 +36,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
     if (blocked !== null) return blocked;
   }
   if (checksFiles(h)) yield* awaitSealedFiles(h);
-  // The binding sets the limit for a restart's silence.
+  // For a restart, the binding sets how long the program may take to send a presence.
   const muteAtMs = h.kind === 'restart' ? null : firstWordUntilMs(tx, handover, e, plan);
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
   if (next.kind === 'spent') return relaunch(h);
@@ -53,11 +53,11 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
 }
 
-/** The next launch is of a release whose process has ended within this transaction. */
+/** True if the next launch is of a release whose process exited during this transaction. */
 export const checksFiles = ({ kind, handover }: HandoverContext): boolean =>
   (kind === 'return' || handover.stopsFirst === true) && handover.successor.launch.step === 'issued';
 
-/** An incumbent that has ended comes back only as it was sealed (I2). */
+/** An incumbent that has exited is relaunched only if its files still match the seal (I2). */
 function* awaitSealedFiles({ tx, e, plan, handover, untilMs }: HandoverContext): Steps {
   const { subject, launch } = handover.successor;
   const files = yield* checkFiles(e, subject, plan, launch.id);
@@ -66,7 +66,7 @@ function* awaitSealedFiles({ tx, e, plan, handover, untilMs }: HandoverContext):
   yield wait(`the earlier release: ${files.refusal.reason}`, files.refusal.remedy, later);
 }
 
-/** Restored records may not name a process that runs. A successor that cannot overlap waits for it (I10). */
+/** Restored records may omit a running process. A successor that cannot overlap waits for that process (I10). */
 export function besideNobody({ e, plan, handover, untilMs }: HandoverContext): Decision | null {
   const { step } = handover.successor.launch;
   if (!standsAlone(plan) || (step !== 'issued' && step !== 'minted')) return null;
@@ -83,15 +83,18 @@ function ownStartMs(e: DeployEvidence, id: string): number {
   return startedMs === undefined ? 0 : Math.max(0, e.now.monotonicMs - startedMs);
 }
 
-/** Nothing serves once the incumbent was stopped. One exit may be bad luck; at the second, Idunn goes back. */
+/** Nothing serves after the incumbent was stopped. One exit may be bad luck. After the second, Idunn rolls back. */
 const EXITS_BEFORE_RETURN = 2;
 
-/** The successor died or misbehaved. Idunn aborts if nothing has moved, else relaunches it or goes back (I6). */
+/**
+ * Handles a successor that died or misbehaved. Idunn aborts if nothing has moved, and otherwise relaunches it or rolls
+ * back (I6).
+ */
 export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   const { e, handover } = h;
   if (mayAbort(h)) return yield* abandon(h, why, false);
   const endsFirst = handoverEndsFirst(e, handover);
-  // A service that ended in the middle of its own migration is not run on the result.
+  // If a service exited during its own migration, do not run it on the partly migrated data.
   const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayBeGranted(handover);
   const isSpent = isTorn || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
   const isHopeless = why.code !== 'candidate-exited' || isSpent;
@@ -103,7 +106,7 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   return relaunch(h);
 }
 
-/** Waits between relaunches: none before the first, then doubling to a cap. */
+/** Delay between relaunches: none before the first, then doubling up to a cap. */
 const relaunchDelayMs = (relaunches: number): number =>
   relaunches === 0 ? 0 : Math.min(100 * 2 ** Math.min(relaunches - 1, 10), 5_000);
 

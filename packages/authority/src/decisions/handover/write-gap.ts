@@ -7,7 +7,7 @@ const RECENT_MS = 100;
 /** How long the admission waits for the report of that write. */
 const PATIENCE_MS = 100;
 
-/** Last write accepted from the incumbent to first from the candidate; `null` when one of them never wrote. */
+/** Time from the incumbent's last accepted write to the candidate's first. `null` if either never wrote. */
 export function writeGapMs(e: DeployEvidence, handover: Handover, epoch: number | null): number | null {
   const first = firstWrite(e, handover, epoch);
   const last = lastWrite(e, handover);
@@ -31,7 +31,7 @@ function firstWrite(e: DeployEvidence, handover: Handover, epoch: number | null)
   return first !== undefined && first.epoch === epoch ? first.atMs : null;
 }
 
-/** The last write of the incumbent, as it signed it, and how long before its answer that was. */
+/** The time of the incumbent's last write, as it signed it, and how long before its reply that was. */
 function lastWrite(e: DeployEvidence, handover: Handover): { readonly atMs: number; readonly agoMs: number } | null {
   const holder = handover.origin?.activation ?? null;
   const answered = holder === null ? undefined : e.answers[`relinquish ${holder} ${handover.requestId}`];

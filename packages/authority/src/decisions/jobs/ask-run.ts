@@ -8,7 +8,7 @@ export interface AskedRun {
   readonly run: Omit<WaitingRun, 'attempt' | 'since'>;
 }
 
-/** An operator's run waits in the record like one that is made up, so it survives the daemon too. */
+/** Queues a run that an operator requested. Like a retry, it waits in the record, so it survives a daemon restart. */
 export function askRun(
   states: readonly JobState[],
   isAdmitted: boolean,

@@ -5,19 +5,19 @@ import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { sinceMs } from '../steps/deadline.ts';
 import { afterEnd, isUnfinished, type RunEnd } from './run-end.ts';
 
-/** Timers follow the monotonic clock and schedules the wall clock, which may be set or sleep meanwhile. */
+/** Timers use the monotonic clock. Schedules use the wall clock, which may be set or may jump after a sleep. */
 const WAKE_LIMIT_MS = 60_000;
-/** As in cron: a clock that is set back by more is a correction, and its times come again. */
+/** As in cron, setting the clock back by more than this is a correction, and the scheduled times run again. */
 const CORRECTION_MS = 3 * 3_600_000;
-/** The wait before the second attempt; it doubles with each further one. */
+/** Delay before the second attempt. It doubles with each further attempt. */
 const MAKE_UP_MS = 1_000;
 const SCHEDULE = { actor: 'schedule', tenant: 'local' } as const;
 
-/** The admitted launch, while it lives and no transaction owns its target. */
+/** The admitted launch, while it runs and no transaction owns its target. */
 export interface JobHost {
   readonly activation: string;
   readonly admittedAtMs: number;
-  /** It arrived from another machine, with data that is whole until then. */
+  /** Set if the service arrived from another machine. Its data is complete up to this time. */
   readonly dataUntilMs?: number | undefined;
   readonly jobs: readonly PlannedJob[];
 }
@@ -28,12 +28,12 @@ export interface JobsEvidence {
   readonly freshRun: string;
   readonly states: readonly JobState[];
   readonly host: JobHost | null;
-  /** By job: how the attempt ended that its state names as running. */
+  /** For each job, the end of the attempt that the job's state lists as running. */
   readonly ends: ReadonlyMap<string, RunEnd>;
 }
 
 export type JobsDecision =
-  /** `starts`: the job whose run is to be started once this is durable. */
+  /** `starts`: the job to run once this change is durable. */
   | {
       readonly kind: 'persist';
       readonly states: readonly JobState[];
@@ -44,7 +44,7 @@ export type JobsDecision =
 
 type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: PlannedJob };
 
-/** The next change to the jobs of one target, or how long nothing changes by itself. */
+/** The next change to one target's jobs, or the time until the next change is due. */
 export function decideJobs(e: JobsEvidence): JobsDecision {
   const added = (e.host?.jobs ?? []).filter(({ id }) => e.states.every(({ job }) => job !== id));
   const { host } = e;
@@ -92,7 +92,7 @@ function conclude(
   { target, now }: JobsEvidence,
 ): Step {
   const { state, ended } = afterEnd(before, running, end);
-  // Any other time that passed meanwhile stays due.
+  // In every other case, a scheduled time that passed during the run stays due.
   const skipped = planned?.overlap === 'skip' && !isUnfinished(ended) && untilDue(state, end.at) <= 0;
   const { run, attempt, outcome, detail, durationMs, startedAtMs } = ended;
   const { activation } = running;
@@ -110,7 +110,7 @@ function idle(state: JobState, planned: PlannedJob | undefined, { host, now, fre
   const scheduled: WaitingRun = { run: freshRun, attempt: 1, ...SCHEDULE, since: now };
   const { schedule } = planned;
   if (schedule.cron !== state.schedule.cron || schedule.timeZone !== state.schedule.timeZone) {
-    // The old schedule holds until the admission, and the new one has no past.
+    // The old schedule applies until the admission. The new schedule does not apply retroactively.
     const missed = dueTime(state.schedule, state.handledUntilMs, host.admittedAtMs) === null ? null : scheduled;
     const handledUntilMs = Math.max(state.handledUntilMs, host.admittedAtMs);
     return { next: { ...state, schedule, handledUntilMs, waiting: state.waiting ?? missed } };
@@ -130,14 +130,15 @@ function idle(state: JobState, planned: PlannedJob | undefined, { host, now, fre
     timeoutMs: planned.timeoutMs,
     stopping: null,
   };
-  // One run stands for every time that has passed.
+  // One run covers all the scheduled times that have passed.
   const handledUntilMs = Math.max(state.handledUntilMs, now.wallMs);
   return { next: { ...state, handledUntilMs, waiting: null, running }, starts: planned };
 }
 
 /**
- * The last home's record does not travel. A run that it began within the job's time limit before the end of the data
- * may have been cut off, so every time from then on is owed: a run may be repeated, and none is skipped.
+ * The previous home's job record is not transferred. A run that began within the job's time limit before the data ends
+ * may have been interrupted. So every scheduled time from then on is still due: a run may be repeated, but none is
+ * skipped.
  */
 const handledElsewhereMs = ({ dataUntilMs }: JobHost, { timeoutMs }: PlannedJob): number | null =>
   dataUntilMs === undefined ? null : dataUntilMs - timeoutMs;

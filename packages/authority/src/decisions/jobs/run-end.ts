@@ -3,13 +3,16 @@ import type { JobEnd } from '../../ports/job-port.ts';
 import { type EndedRun, type JobState, RECENT_LIMIT, type RunningRun } from '../../records/jobs.ts';
 import { requesterIn } from '../../records/requester.ts';
 
-/** A run that takes its service down with it must not do so for ever. */
+/** Limits the retries of a run that crashes its service. */
 export const ATTEMPT_LIMIT = 5;
 
-/** What came of an attempt, and when that was learnt. `isLate`: it ended at some time in a silence. */
+/**
+ * The result of an attempt, and when Idunn learned it. `isLate`: the attempt ended at an unknown time while the machine
+ * was silent.
+ */
 export type RunEnd = (JobEnd | { readonly refusal: Refusal }) & { readonly at: Moment; readonly isLate?: boolean };
 
-/** The job once its attempt has ended. What was cut off waits to be made up. */
+/** The job's state after an attempt has ended. An interrupted run is queued for a retry. */
 export function afterEnd(
   state: JobState,
   running: RunningRun,
@@ -52,11 +55,11 @@ function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<En
     const { code, reason } = end.refusal;
     return { outcome: code === 'join-closed' ? 'cut-off' : 'failed', detail: `${code}: ${reason}`.slice(0, 1_024) };
   }
-  // A run on another machine outlives the daemon's boot, and its agent sees it end.
+  // A run on another machine survives a reboot of the daemon's machine, and its agent sees it exit.
   const isLost = since.bootId !== end.at.bootId && end.exit === null;
   if (isLost) return { outcome: 'unknown', detail: 'the machine rebooted' };
   if (end.isCutOff) return { outcome: 'cut-off', detail: 'its launch was fenced or has ended' };
-  // I10: that it is gone says nothing of whether it did its work.
+  // A missing process does not show whether the job did its work (I10).
   if (end.exit === null) return { outcome: 'unknown', detail: 'the daemon that started it did not see it end' };
   const { code, signal } = end.exit;
   return { outcome: code === 0 ? 'succeeded' : 'failed', detail: code === null ? `signal ${signal}` : `exit ${code}` };

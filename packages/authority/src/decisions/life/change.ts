@@ -29,7 +29,8 @@ export function changeLife(
   command: ReleaseCommand,
   { uses, now, operation }: { readonly uses: readonly ReleaseUse[]; readonly now: Moment; readonly operation: string },
 ): Outcome<ReleaseRecord> {
-  // A tenant may take its own word back, so the operator's repeat of that word takes its place.
+  // A tenant can undo its own change. So when the operator repeats that change, the operator's record replaces the
+  // tenant's.
   const isTakenOver = command.tenant === 'local' && record.tenant !== 'local' && record.state !== 'admitted';
   const to = (state: ReleaseRecord['state']): ReleaseRecord =>
     record.state === state && record.replacing === undefined && !isTakenOver
@@ -55,7 +56,7 @@ export function changeLife(
   return refused(refusal('release-not-replaced', `No other build of ${named(stuck)} is retained and admitted.`));
 }
 
-/** Targets that a message names; the rest is counted. */
+/** Maximum number of targets that a message names. The rest are only counted. */
 const NAMED_LIMIT = 8;
 
 function named(uses: readonly ReleaseUse[]): string {

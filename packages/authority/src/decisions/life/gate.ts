@@ -13,7 +13,10 @@ import { conclude, type Decision, persist, resultAbout } from '../steps/decision
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, type Fallible, failOn, type Steps } from '../steps/steps.ts';
 
-/** The build that a transaction brings, from its seal to its admission. On the way back that is the incumbent's. */
+/**
+ * The build that a transaction deploys, from its seal to its admission. During a rollback this is the incumbent's
+ * build.
+ */
 export function subjectOf({ state, request }: Pick<TransactionRecord, 'state' | 'request'>): Subject | null {
   if ('passage' in state) return state.passage?.successor.subject ?? null;
   if (state.phase === 'sealing' || state.phase === 'flipping') return state.site;
@@ -22,14 +25,14 @@ export function subjectOf({ state, request }: Pick<TransactionRecord, 'state' | 
 }
 type Subject = PermitContext['subject'];
 
-/** Before its fence a transaction goes on only while its build is permitted; `null` if it does. */
+/** Before its fence, a transaction continues only while its build is permitted. Returns `null` if it may continue. */
 export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state } = tx;
   if (state.phase === 'scaling') return endScaling(tx, e);
   if (!isPhase(state.phase) || !phaseRow(state.phase).cancellable) return null;
   const next = decideBy(permitted(tx, e));
   if (next === undefined) return outlastTakeOff(tx, e);
-  // A rollout waits by itself, because it keeps its share and judges it meanwhile.
+  // A rollout does its own waiting, because it keeps its share and continues to judge it.
   if (next.kind === 'wait' && state.phase === 'warming' && isInStages(tx)) return null;
   return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
 }
@@ -37,7 +40,7 @@ export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Dec
 function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const { state, request } = tx;
   const subject = subjectOf(tx);
-  // A further replica or an arrival only continues what runs.
+  // A further replica or an arrival only continues a build that already runs.
   const purpose = request.kind === 'up' || request.kind === 'rollback' ? 'deploy' : 'restart';
   if (subject !== null) return yield* passPermit({ tx, e, subject }, purpose);
   if (state.phase === 'materialized' || state.phase === 'sealed') {
@@ -45,7 +48,10 @@ function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
   }
 }
 
-/** An incumbent that is taken off may drain for longer than the candidate has time. Then nobody would serve. */
+/**
+ * Restarts the phase's clock while the incumbent is being taken off. Its drain may outlast the candidate's deadline,
+ * which would leave nothing serving.
+ */
 function outlastTakeOff(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, clock } = tx;
   const { awaitedBy, restart } = e.target;
@@ -57,7 +63,7 @@ function outlastTakeOff(tx: TransactionRecord, e: DeployEvidence): Decision | nu
   return isHalfOver ? persist(state, { clock: 'restart' }) : null;
 }
 
-/** No replica follows a first one that is taken off. */
+/** Ends scaling if the first replica is being taken off. */
 function endScaling({ state, target }: TransactionRecord, e: DeployEvidence): Decision | null {
   const { admitted, down } = e.target;
   const why =
@@ -67,7 +73,7 @@ function endScaling({ state, target }: TransactionRecord, e: DeployEvidence): De
   return why === null ? null : conclude(state, 'aborted', resultAbout(admitted, why));
 }
 
-/** A handover to a revoked build ends, in either direction. Half a move of the lease is finished first (I6). */
+/** Ends a handover to a revoked build, in either direction. A partial lease move is finished first (I6). */
 export function* checkPermit(h: HandoverContext): Steps {
   if (mayBeTorn(h)) return;
   const { tx, e, state, kind, handover } = h;
@@ -75,14 +81,17 @@ export function* checkPermit(h: HandoverContext): Steps {
   if (next === undefined) return yield* leaveIfStuck(h);
   if (next.kind !== 'failure') return yield next;
   if (kind === 'restart' || !h.persistent) return yield yield* abandon(h, next.why, !mayAbort(h));
-  // No way back is left. The transaction frees the target, and the build is then taken off it.
+  // No rollback is possible. The transaction frees the target, and the build is then taken off the target.
   if (state.phase !== 'returning') return yield yield* supersede(h, next.why, 'operator-required');
   yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
   const reason = `${state.why.reason} There is no way back: ${next.why.reason}`;
   yield yield* supersede(h, state.why.code === next.why.code ? next.why : { ...next.why, reason }, 'operator-required');
 }
 
-/** A handover that is stuck may last for ever, and the build that it leaves keeps the route meanwhile. */
+/**
+ * A stuck handover may last indefinitely, and the outgoing build keeps the route meanwhile. So act here if that build
+ * is revoked.
+ */
 function* leaveIfStuck(h: HandoverContext): Steps {
   const { e, state } = h;
   if (state.stuck === null) return;

@@ -3,13 +3,14 @@ import type { Requester } from '../../records/requester.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 
-/** The `down` that Idunn itself begins for a build that must not run. No command has its id. */
+/** True for the `down` that Idunn starts itself for a build that must not run. No command has its id. */
 export const isTakeOff = ({ request, id, operation }: TransactionRecord): boolean =>
   request.kind === 'down' && operation === id;
 
 /**
- * Begins that `down`; `null` while a handover or a restart owns the target. It takes a restart's place beside the
- * queue. So it waits for no deployment before its fence, and such a deployment goes on afterwards.
+ * Begins the take-off `down`. Returns `null` while a handover or a restart owns the target. Like a restart, it runs
+ * outside the queue. So it does not wait for a deployment that is before its fence, and that deployment continues
+ * afterwards.
  */
 export function beginTakeOff(
   record: TargetRecord,
@@ -20,7 +21,7 @@ export function beginTakeOff(
   const { target, instance, machine, takenBy, restart } = record;
   if (takenBy !== null || restart !== null) return null;
   const last = lastServed(record);
-  // A cut inside a surrogate pair would make a record that the store refuses.
+  // Truncating inside a surrogate pair would produce a record that the store rejects.
   const reason = by.reason?.slice(0, 512).toWellFormed();
   const about = { id, target, instance, machine, operation: id, ...by, ...(reason && { reason }), intakeAt: now };
   const transaction: TransactionRecord = {

@@ -6,13 +6,13 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { admissionsOf } from '../checks/retention.ts';
 import { subjectOf } from './gate.ts';
 
-/** What a target does with a build, the strongest first. `serves` includes a handover to it. */
+/** The ways in which a target can use a build, strongest first. `serves` includes a handover to the build. */
 export const BUILD_ROLES = ['serves', 'ending', 'candidate', 'retained'] as const;
 export type BuildRole = (typeof BUILD_ROLES)[number];
 
 type Built = Pick<Deployable, 'build' | 'plan' | 'release'>;
 
-/** What holds the target's route or lease by its record. */
+/** The builds that hold the target's route or lease, according to its record. */
 export const servedBy = (target: TargetRecord): readonly Built[] =>
   [target.admitted, target.stranded, servedSite(target)].filter((one) => one !== null);
 
@@ -20,7 +20,7 @@ export const servedBy = (target: TargetRecord): readonly Built[] =>
 export const retainedBy = (target: TargetRecord): readonly Built[] =>
   flipsOf(target).length > 0 ? flipsOf(target) : admissionsOf(target);
 
-/** Every build that a target's record and its transactions at work name. One build may have several roles. */
+/** Every build that a target's record or its running transactions name. One build may have several roles. */
 export function usesOf(
   target: TargetRecord,
   atWork: readonly TransactionRecord[],

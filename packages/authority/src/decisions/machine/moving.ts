@@ -4,7 +4,7 @@ import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { Persist } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
-/** Every process of the target was seen gone. Further replicas and sites have records that cannot move. */
+/** True if every process of the target is confirmed gone. The records of further replicas and of sites cannot move. */
 export const mayMove = (target: TargetRecord): boolean =>
   onDuty(target) === null &&
   target.restart === null &&
@@ -23,7 +23,10 @@ export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence)
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });
 }
 
-/** The plan must be for the machine that was read, and a state that lies on another one is not silently replaced. */
+/**
+ * The plan must be for the machine whose evidence was read. A state that is stored on another machine is never silently
+ * replaced.
+ */
 export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   const { boundTo, target, claim, rows } = e;
   if (boundTo === undefined) return null;
@@ -32,7 +35,7 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
     const remedy = `Run idunn up ${name} again. To make it a static release, run idunn remove ${name} first.`;
     return refusal('machine-changed', `The plan of ${name} does not fit its move from ${machine}.`, { remedy });
   }
-  // A claim that cannot be read has a wait of its own.
+  // An unreadable claim is handled by a separate wait.
   if (plan.state === null || claim.kind === 'unknown') return null;
   const epochs = rows.kind === 'seen' ? Object.values(rows.value).map(({ epoch }) => epoch) : [];
   const epoch = claim.kind === 'seen' ? Math.max(claim.value.highestEpoch, ...epochs) : 0;
@@ -43,7 +46,9 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   return refusal('machine-changed', reason, { remedy });
 }
 
-/** The record moves with the plan. Its releases lie on the old machine, so none is a way back any more. */
+/**
+ * Moves the record to the plan's machine. The releases stay on the old machine, so none can be rolled back to any more.
+ */
 export function moved({ boundTo, target: { down } }: DeployEvidence, { machine }: Plan): Pick<Persist, 'target'> {
   if (boundTo === undefined) return {};
   return { target: { machine, retained: [], admissions: [], ...(down && { down: { ...down, last: null } }) } };

@@ -11,7 +11,7 @@ import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Steps } from '../steps/steps.ts';
 import { whyNotMoved } from './moving.ts';
 
-/** The target's machine, while it cannot be asked. */
+/** The target's machine, if it is unreachable. */
 export const unheard = ({ machine }: Pick<CommonEvidence, 'machine'>): MachineEvidence | null =>
   machine === undefined || machine.standing === 'attached' ? null : machine;
 
@@ -37,8 +37,8 @@ export function awaitMachine(machine: MachineEvidence): Wait {
 }
 
 /**
- * The transaction as decisions see it: no deadline runs in a silence. Nothing is recorded, because a new daemon begins
- * with a new session.
+ * The transaction as decisions see it: deadlines are paused while the machine is silent. The pause is not recorded,
+ * because a new daemon begins with a new session.
  */
 export function withoutSilence(tx: TransactionRecord, { machine, now }: DeployEvidence): TransactionRecord {
   const { startedAt, pausedMs } = tx.clock;
@@ -47,7 +47,7 @@ export function withoutSilence(tx: TransactionRecord, { machine, now }: DeployEv
   return { ...tx, clock: { ...tx.clock, startedAt: heardAt, pausedMs: pausedMs + UNNOTICED_MS } };
 }
 
-/** What a transaction does while its machine cannot be asked (I10). `null`: its next step needs no machine. */
+/** Decides for a transaction whose machine is unreachable (I10). Returns `null` if the next step needs no machine. */
 export function whileSilent(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const machine = unheard(e);
   const { state, request } = tx;
@@ -65,7 +65,7 @@ export function whileSilent(tx: TransactionRecord, e: DeployEvidence): Decision 
   return why ? conclude(state, 'rejected', resultAbout(null, why)) : awaitMachine(machine);
 }
 
-/** Only a person can make such a machine answer. */
+/** A machine that is only invited, or was removed, will not answer until an operator acts. */
 function whyNotAwaited(machine: MachineEvidence): Refusal | null {
   const { name, standing } = machine;
   if (standing !== 'invited') return standing === 'removed' ? silenceOf(machine) : null;
@@ -73,7 +73,10 @@ function whyNotAwaited(machine: MachineEvidence): Refusal | null {
   return refusal('machine-not-joined', `${name} was invited, and no agent has joined.`, { remedy });
 }
 
-/** A person has said that nothing runs there. So a stop has nothing left to end, and every other transaction ends. */
+/**
+ * An operator has declared that nothing runs on the machine. So a stop has nothing left to stop, and every other
+ * transaction ends.
+ */
 function* withoutMachine(tx: TransactionRecord, e: DeployEvidence, machine: MachineEvidence): Steps<Decision | null> {
   const { state, request } = tx;
   const stops = request.kind === 'down' || request.kind === 'remove';

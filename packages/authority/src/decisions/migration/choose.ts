@@ -3,23 +3,28 @@ import type { Plan, PlannedMigration, TransitionContract } from '@idunn/release'
 import type { Migration } from '../../records/migration.ts';
 
 const PARTIAL = '-half-migrated';
-/** What the row says of a state that a program has left half done. No build accepts it unless its recipe names it. */
+/**
+ * The schema name that marks a half-migrated state in the lease row. A build accepts it only if its recipe names it.
+ */
 export const partial = (schema: string): string => (isPartial(schema) ? schema : `${schema}${PARTIAL}`);
 export const isPartial = (schema: string): boolean => schema.endsWith(PARTIAL);
 export const unmarked = (schema: string): string => (isPartial(schema) ? schema.slice(0, -PARTIAL.length) : schema);
 
-/** A binding that only asks for backups has not asked for schemas to be compared. */
+/** A binding that only enables backups does not enable schema comparison. */
 export const comparesSchemas = ({ transition }: Plan): boolean =>
   transition !== undefined &&
   (transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to)));
 
-/** Migrations have left the build's schema behind, and `found` is none of those before it. `left` is oldest first. */
+/**
+ * True if migrations have moved past the build's schema, and `found` is not an even earlier schema. `left` is oldest
+ * first.
+ */
 export const isOlderThan = (schema: string, found: string, left: readonly string[] = []): boolean =>
   left.includes(schema) && !left.slice(0, left.indexOf(schema)).includes(found);
 
 /**
- * Whether the state is ahead of the build. Records can be removed or put back, so where they do not know, names that
- * differ only in their numbers are ordered by those.
+ * Whether the state is ahead of the build. Records can be removed or restored. If they do not give the order, schema
+ * names that differ only in their numbers are ordered by those numbers.
  */
 export function isBehind({ state, transition }: Plan, found: string, left: readonly string[] = []): boolean {
   if (state === null) return false;
@@ -32,8 +37,9 @@ export function isBehind({ state, transition }: Plan, found: string, left: reado
 }
 
 /**
- * What a build must do to a state of the schema `from`; `null`: nothing. A plan without `transition` compares no
- * schemas. `isNew`: the build is not the one on duty. `left`: the schemas that migrations have left behind.
+ * The migration that a build must run on a state with schema `from`, or `null` for none. A plan without `transition`
+ * compares no schemas. `isNew`: the build is not the one on duty. `left`: the schemas that earlier migrations moved
+ * away from.
  */
 export function chooseMigration(
   plan: Plan,
@@ -60,11 +66,11 @@ export function chooseMigration(
   if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan, from));
   const { everyRelease } = transition;
   const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
-  // What an older build runs for every release undoes no migration.
+  // An older build's every-release step does not undo a migration.
   return all.length === 0 ? ok(null) : chosen('migrate', all, isOlder ? from : state.schema);
 }
 
-/** The schemas that the build's migrations lead away from, oldest first. */
+/** The schemas that the build's migrations start from, oldest first. */
 export function earlierSchemas({ state, transition }: Plan): readonly string[] {
   if (state === null || transition === undefined) return [];
   const distance = (schema: string): number => chainOf(transition, schema, state.schema).length;
@@ -72,7 +78,7 @@ export function earlierSchemas({ state, transition }: Plan): readonly string[] {
   return all.toSorted((one, other) => distance(other) - distance(one));
 }
 
-/** Empty if no migrations lead from the one schema to the other. */
+/** The chain of migrations between two schemas. Empty if there is none. */
 function chainOf({ migrations }: TransitionContract, from: string, to: string): readonly number[] {
   const chain: number[] = [];
   let at = from;
@@ -118,10 +124,13 @@ export function noPath({ target, state, transition }: Plan, from: string): Refus
 export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>
   migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
 
-/** A program between two schemas is written to run once. What runs for every release, or in the service, is not. */
+/**
+ * A program that migrates between two schemas is written to run once. Every-release steps and migrations inside the
+ * service are not.
+ */
 export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !== null && !from.includes(to);
 
-/** Only what runs for every release runs, and the row then says the schema that it said before. */
+/** True if only the every-release step runs, so the row keeps its previous schema. */
 export const keepsSchema = (plan: Plan, { from, to, migrations }: Migration): boolean =>
   unmarked(from) === to && migrations.length === 1 && migrations[0] === plan.transition?.everyRelease;
 

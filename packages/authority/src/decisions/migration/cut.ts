@@ -17,14 +17,14 @@ import {
   unmarked,
 } from './choose.ts';
 
-/** While a cut is open, a build starts only on a whole state whose schema it accepts. */
+/** While a cut is open, a build starts only on a completely migrated state whose schema it accepts. */
 export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
   cut === undefined || (cut.whole && state?.accepts.includes(cut.to) === true);
 
-/** Why a command may not start this build. A half-migrated state takes only a migration that is safe on it. */
+/** Why a command may not start this build. A half-migrated state accepts only a migration that is safe to run on it. */
 export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: Migration | null): Refusal | null {
   if (cut === undefined || fitsCut(cut, plan)) return null;
-  // A chain may have failed behind a schema in its middle, which the row then says.
+  // A chain may have failed after an intermediate schema. The row then names that schema.
   const stopsShort = migration?.from === migration?.to && migration?.to !== cut.to;
   const leadsOn = migration !== null && (cut.from === cut.to || (migration.to !== cut.from && !stopsShort));
   const repeats = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
@@ -33,7 +33,7 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
 }
 
-/** The row may lack its mark. Then only the cut guards a half-migrated state and its backup. */
+/** The row may lack the half-migrated mark. Then only the cut protects a half-migrated state and its backup. */
 export function whyNotForgotten({ cut, target }: TargetRecord): Refusal | null {
   if (cut?.whole !== false) return null;
   const reason = `${target} is not removed, because Idunn would forget its migration. ${whereabouts(cut, null)}`;
@@ -50,8 +50,8 @@ export const foreignRow = ({ rows }: CommonEvidence, { state }: Plan): LeaseRow 
     : Object.values(rows.value).find(({ stateSchema }) => !state.accepts.includes(stateSchema));
 
 /**
- * Why the rows forbid a start without a migration. They know what the records may not: those can be older, or removed.
- * A new build that nothing is known of may change the schema by itself.
+ * Why the rows forbid a start without a migration. The rows are more reliable than the records, which may be older or
+ * removed. A new build with no known history may change the schema by itself.
  */
 export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan): Refusal | null {
   const row = foreignRow(e, plan);
@@ -59,21 +59,22 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   const found = row.stateSchema;
   const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === found) === true;
   const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
-  // A deployment migrates nothing under epoch 0, so it could never get past the schema of the candidate that made it.
+  // A deployment migrates nothing under epoch 0, so it could never get past the schema of the candidate that created
+  // the row.
   if (row.epoch === 0 && !isAgain) return null;
-  // Data that was copied in is at most one epoch ahead, and then names nobody. A service without migrations restarts on
-  // it (I9). Any later row comes from a deployment that the records do not know, which may have migrated.
+  // Data that was copied in is at most one epoch ahead, and its row then names no holder. A service without migrations
+  // restarts on it (I9). Any later row comes from a deployment that is not in the records and may have migrated.
   const isLater = row.epoch > (onDuty(e.target)?.epoch ?? 0) + Number(row.activation === null);
   return isApart || isPartial(found) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, found) : null;
 }
 
-/** A build that began on an empty state has migrated nothing, but its recipe tells which schemas are earlier. */
+/** A build that began on an empty state has migrated nothing, but its recipe shows which schemas are earlier. */
 export function withEarlierSchemas({ migrated }: TargetRecord, plan: Plan): Pick<TargetRecord, 'migrated'> {
   const left = migrated === undefined ? earlierSchemas(plan).slice(-64) : [];
   return plan.state === null || left.length === 0 ? {} : { migrated: { left, to: plan.state.schema } };
 }
 
-/** The cause of a failure, with what is where and the commands that lead on. */
+/** The cause of a failure, with the locations of the state and its backup, and the commands to recover. */
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
   reason: `${whereabouts(cut, state)} ${more} The cause: ${cause.reason}`,
@@ -102,8 +103,9 @@ function waysOn(target: string, { backup, once, from }: OpenCut): string {
 }
 
 /**
- * The schema that a grant writes into the row. A start neither undoes a migration nor replaces its program, so the row
- * then keeps its schema. Otherwise the next deployment would run the program a second time, or never.
+ * The schema that a grant writes into the row. A start neither undoes a migration nor substitutes for the migration's
+ * program, so in those cases the row keeps its schema. Otherwise the next deployment would run the program twice, or
+ * never.
  */
 export function schemaAtGrant(
   { target: { migrated }, rows }: CommonEvidence,
@@ -111,7 +113,7 @@ export function schemaAtGrant(
   state: StateContract,
 ): string {
   const row = rows.kind === 'seen' ? Object.values(rows.value)[0] : undefined;
-  // Nobody has written under epoch 0. That row says the schema of whichever candidate made it.
+  // Nothing has been written under epoch 0. That row has the schema of whichever candidate created it.
   if (row === undefined || row.epoch === 0) return state.schema;
   const found = unmarked(row.stateSchema);
   if (!state.accepts.includes(found)) return state.schema;

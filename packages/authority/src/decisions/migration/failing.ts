@@ -6,15 +6,15 @@ import { planOf } from '../steps/evidence.ts';
 import { fitsCut, givenUp, told } from './cut.ts';
 
 /**
- * What follows when the candidate fails on the migrated state. The backup comes back only if no client can have
- * written since. A service without a route finds its own work, so for it that ends with the grant.
+ * Decides what follows when the candidate fails on the migrated state. The backup is restored only if no client can
+ * have written since. A service without a route finds its own work, so it may have written as soon as it had the grant.
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;
   const { cut } = e.target;
   if (cut === undefined) throw new Error('a candidate is launched only after its cut');
   const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted(handover));
-  // What keeps the schema leaves a state that the incumbent opens, as after any deployment.
+  // A migration that keeps the schema leaves a state that the incumbent can open, as after any deployment.
   const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
   if (mayHaveServed && keepsSchema) return 'return';
   if (!cut.whole || (migration.reversible && !mayHaveServed)) {

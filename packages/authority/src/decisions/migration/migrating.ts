@@ -26,8 +26,8 @@ import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
 
 /**
- * The first half of a handover that migrates: fence, back up, run. `null` once the state is ready for the candidate,
- * whose launch and grant are those of any handover. No freeze is read in between (I8).
+ * The first half of a migrating handover: fence, back up, migrate. Returns `null` once the state is ready for the
+ * candidate, which is then launched and granted as in any handover. The freeze is not read in between (I8).
  */
 export function decideMigration(context: HandoverContext): Decision | null {
   const { tx, state } = context;
@@ -41,7 +41,7 @@ export function decideMigration(context: HandoverContext): Decision | null {
   return persist(state, { migration: { ...migration, failure: next.why }, clock: 'restart' });
 }
 
-/** Each step has a clock of its own. A copy of the state may take as long as a build. */
+/** Each step has its own deadline. Copying the state may take as long as a build. */
 function spanMs({ plan }: HandoverContext, migration: Migration): number {
   const { handoverMs, stopMs, sealMs } = plan.deadlines;
   if (migration.step === 'ran') return handoverMs;
@@ -59,7 +59,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   if (migration.step === 'ran') return yield* recordSchema(h, migration);
   const what = `${named(migration)}; its rehearsal took ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
   const remedy = `it ends by itself; idunn expire ${tx.target} stops it`;
-  // The driver spends the grant before the program starts, so a repeat never runs it again (I6).
+  // The driver consumes the grant before the program starts, so a retry never runs the program again (I6).
   const end = yield* attempt(e, { kind: 'migrate', ...grantOf(h, migration) }, { what, remedy, untilMs });
   const ran = { ...migration, tookMs: end.tookMs };
   const changes = { clock: 'restart', foreignMs: end.tookMs, ...(end.warnings && { warnings: end.warnings }) } as const;
@@ -89,20 +89,20 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const { from, to } = migration;
   const earlier = e.target.cut;
   const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
-  // The way back from a half-migrated state stays the backup that was taken before its first migration.
+  // For a half-migrated state, keep the backup that was taken before its first migration.
   const once = stepsOf(plan, migration).some(runsOnce) ? ({ once: true } as const) : {};
   const cut: OpenCut = { ...first, ...once, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
   const next = { ...migration, step: 'backed-up', backup, digest, ...(earlier && { earlier }) } as const;
   return persist(h.state, { migration: next, cut, clock: 'restart' });
 }
 
-/** The row says which schema the state has, also if the candidate never gets it. */
+/** Writes the state's new schema into the row, even if the candidate never gets the lease. */
 function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist> {
   const { plan } = h;
   const reached = schemaAfterRun(plan, migration);
   yield* vacate(h, reached);
   const next = { ...migration, step: 'migrated' } as const;
-  // Where the service itself mends what a program left half done, the cut goes on saying that it was a program.
+  // If the service itself repairs what a program left half done, the cut still records that a program did it.
   const untilStart = isPartial(reached) ? {} : afterRun(h, false);
   const changes = migratesAtStart(plan, migration) ? untilStart : completion(h, migration);
   return persist(h.state, { ...changes, migration: next, clock: 'restart' });
@@ -114,18 +114,21 @@ function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Pers
   return { cut: { ...cut, whole } };
 }
 
-/** The state is wholly of the new schema. */
+/** The changes to record once the state is completely migrated to the new schema. */
 function completion(h: HandoverContext, migration: Migration): Partial<Persist> {
   const [from, to] = [unmarked(migration.from), migration.to];
   const known = h.e.target.migrated?.left ?? earlierSchemas(h.plan);
   const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((one) => one.from.map(unmarked))];
-  // On a restored state a schema stays an earlier one: the later state may be restored too. Only a way back ends that.
+  // On a restored state, an earlier schema stays marked as earlier, because the later state may be restored too. Only a
+  // migration back to that schema clears the mark.
   const staysEarlier = known.includes(to) && (from === to || !isOlderThan(to, from, known));
   const left = [...new Set(passed)].filter((schema) => schema !== to || staysEarlier).slice(-64);
   return { ...afterRun(h, true), target: { migrated: { left, to } } };
 }
 
-/** Durable before the route is published: from then on a restore could drop writes that clients saw acknowledged. */
+/**
+ * Recorded before the route is published. After that, a restore could drop writes that were acknowledged to clients.
+ */
 export function* recordProven(h: HandoverContext): Steps {
   const { migration } = h.tx;
   if (migration?.step !== 'migrated' || h.kind !== 'deployment') return;

@@ -34,7 +34,9 @@ interface FoundState {
   readonly state: StateContract;
 }
 
-/** What a deployment does to the state that it finds. A preview asks the same, so the two cannot differ. */
+/**
+ * The migration that a deployment runs on the state that it finds. A preview calls this too, so the two cannot differ.
+ */
 export function migrationFor(
   target: TargetRecord,
   plan: Plan,
@@ -45,19 +47,20 @@ export function migrationFor(
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
   const isNew = !isOnDuty || cut !== undefined;
-  // Only the cut knows that what left the mark may run again. It knows nothing of a mark that it found.
+  // Only the cut records that the step which left the half-migrated mark may run again. The cut has no such record for
+  // a mark that was already there.
   const mayRepeat = cut?.whole === false && cut.once !== true;
   const schemaOf = (said: string): string => (mayRepeat && said !== cut.from ? unmarked(said) : said);
   const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
   if (!chosen.ok) {
-    // An open cut says more about a state that nothing leads on from.
+    // If no migration fits the state, an open cut gives the better explanation.
     const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(target, plan, null) : null;
     return refused(unfit ?? chosen.refusal);
   }
   const unfit = whyUnfit(target, plan, chosen.value);
   if (unfit !== null) return refused(unfit);
   if (chosen.value === null || found === null || plan.state === null) return ok(null);
-  // One backup must fit the build before and the build after.
+  // One backup must fit both the old build and the new build.
   if (layoutOf(found.state) === layoutOf(plan.state)) return ok({ ...chosen.value, from: found.schema });
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
   const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
@@ -65,13 +68,13 @@ export function migrationFor(
   return refused(refusal('migration-unsupported', reason, { remedy }));
 }
 
-/** `null` for a state that nobody wrote. */
+/** Returns `null` for a state that was never written. */
 export function stateIn(state: StateContract, rows: Readonly<Record<string, LeaseRow>>): FoundState | null {
   const [row] = Object.values(rows);
   return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
 }
 
-/** A program for every release also makes the tables of a state that nobody wrote. */
+/** An every-release program also creates the tables of a state that was never written. */
 function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
   return state === null || run === null ? null : { schema: state.schema, state };
@@ -80,7 +83,10 @@ function emptyState({ state, transition }: Plan): FoundState | null {
 const layoutOf = ({ root, lease, stores }: StateContract): string =>
   JSON.stringify([root, lease, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
 
-/** The schema in the lease rows, where the build that served last keeps them; `null` for a state that nobody wrote. */
+/**
+ * The schema in the lease rows, read where the last serving build keeps them. `null` for a state that was never
+ * written.
+ */
 function* stateAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const what = 'the schema in the lease rows';
@@ -98,7 +104,7 @@ function* stateAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fal
   return stateIn(state, rows.value);
 }
 
-/** `sealed`: the migration runs on a copy while the incumbent serves (I7). Its time is the expected gap. */
+/** `sealed`: the migration runs on a copy while the incumbent serves (I7). Its duration is the expected gap. */
 export function* rehearseMigration(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -128,8 +134,9 @@ export function named({ kind, from, to, releaseCommand }: Migration): string {
 }
 
 /**
- * `activation-issued`: the intent. Its move leads to nobody, under the epoch of the single-use grant. The candidate
- * starts only afterwards, because it may not open the old schema and must not hold a database that is replaced.
+ * `activation-issued`: records the intent. The lease moves to no holder, under the epoch of the single-use grant. The
+ * candidate starts only afterwards, because it may not open the old schema and must not hold a database that gets
+ * replaced.
  */
 export function* intendMigration(at: CandidateContext, migration: Migration): Fallible<Decision> {
   const { tx, e } = at;
@@ -138,7 +145,7 @@ export function* intendMigration(at: CandidateContext, migration: Migration): Fa
   yield* blockedBy(at, isRestarting(tx, e, true) ? `${restart}, which is being cleared away` : null);
   yield* blockedBy(at, draining.length > 0 ? `${draining.length} earlier processes that are still leaving` : null);
   const intent = yield* prepareStop(at);
-  // As at planning, a state that nobody wrote has the build's schema.
+  // As during planning, a state that was never written has the build's schema.
   const schemaIn = (row: LeaseRow): string | undefined => (row.epoch === 0 ? at.plan.state?.schema : row.stateSchema);
   const schemas = e.rows.kind === 'seen' ? Object.values(e.rows.value).map(schemaIn) : [];
   const other = schemas.find((schema) => schema !== migration.from);

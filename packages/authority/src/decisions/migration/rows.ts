@@ -5,7 +5,7 @@ import { nextLookMs } from '../steps/deadline.ts';
 import { type Decision, wait } from '../steps/decision.ts';
 import { repeat, retryForever, type Steps } from '../steps/steps.ts';
 
-/** The rows have reached the end of a move to nobody. */
+/** True if the rows have completed a move to no holder. */
 export const isVacant = ({ e, handover: { move } }: HandoverContext): boolean => {
   const row = agreedPosition(e.rows);
   return row?.activation === null && move?.to.activation === null && row.epoch === move.to.epoch;
@@ -14,7 +14,7 @@ export const isVacant = ({ e, handover: { move } }: HandoverContext): boolean =>
 export const awaitRows = ({ e, untilMs }: HandoverContext, why: string): Decision =>
   wait(`the lease row: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'lease-row-unreadable' });
 
-/** Lets the rows name nobody and say `schema`. No process of the target runs. */
+/** Sets the rows to no holder and to `schema`. No process of the target is running. */
 export function* vacate(h: HandoverContext, schema: string): Steps {
   const { e, progress, handover } = h;
   const row = agreedPosition(e.rows);

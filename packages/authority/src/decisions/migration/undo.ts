@@ -22,7 +22,10 @@ export function grantOf({ tx, handover, plan }: HandoverContext, migration: Migr
   return { subject, from, migrations, id: `${tx.id}-migration`, epoch, keepsSchema: keepsSchema(plan, migration) };
 }
 
-/** A failed deployment that no client has reached: the state goes back if it may, and otherwise nothing serves. */
+/**
+ * Undoes a failed deployment that no client has reached. Restores the state if that is allowed. Otherwise nothing
+ * serves.
+ */
 export const undo = (h: HandoverContext, migration: Migration, why: Refusal): Decision =>
   keepHolding(h, decideBy(undoSteps(h, migration, why)));
 
@@ -42,7 +45,10 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   return persist(state, { migration: { ...migration, restoreEpoch }, target: { highestEpoch: restoreEpoch } });
 }
 
-/** Voids the grant and sees its processes gone. The state is untouched only if the grant was never spent (I10). */
+/**
+ * Revokes the grant and waits until its processes are gone. The state is untouched only if the grant was never used
+ * (I10).
+ */
 function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
   const { e } = h;
   if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
@@ -58,7 +64,10 @@ function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolea
   return answered.outcome.value !== null;
 }
 
-/** The state itself says that it is half migrated, and so does any copy of it. A full disk delays this only briefly. */
+/**
+ * Marks the state itself as half migrated, so that every copy carries the mark. A full disk delays this step only
+ * briefly.
+ */
 function* markPartial(h: HandoverContext, { step, from, reversible }: Migration): Steps {
   const { tx, e, plan } = h;
   const isNeeded = e.target.cut?.once === true || !reversible;
@@ -70,7 +79,7 @@ function* markPartial(h: HandoverContext, { step, from, reversible }: Migration)
   if (!isTried || !isPast(e, untilMs)) yield* vacate({ ...h, untilMs: isTried ? untilMs : h.untilMs }, mark);
 }
 
-/** The backup comes back like any other: every process gone, and rows that name nobody under the next epoch. */
+/** Restores the backup like any other: every process is gone, and the rows name no holder under the next epoch. */
 function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch: number): Steps<Decision> {
   const { tx, e, handover } = h;
   const { backup: file, digest, from: stateSchema, earlier = null } = migration;
@@ -92,9 +101,10 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     return persist(state, { migration: { ...migration, step: 'restored' }, cut: earlier });
   }
   const { code, reason, remedy } = answered.outcome.refusal;
-  // It waits for the disk. One that is lost for good must not block the command that gives the service a state again.
+  // Wait for the disk, unless another command is queued. A disk that is lost for good must not block the command that
+  // gives the service a state again.
   const awaitsDisk = code === 'state-gone' && e.target.queue.length === 1;
-  // A driver that threw may have begun (I10).
+  // A driver that threw may already have begun the restore (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsDisk) {
     return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
   }
@@ -102,7 +112,10 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   return retryAfter(e, effect, wait(`the restore of ${file}: ${reason}`, remedy, unfinished));
 }
 
-/** The state is as it was at the fence. The incumbent returns, unless an earlier migration had shut it out. */
+/**
+ * The state is as it was at the fence. The incumbent returns, unless an earlier migration made the state incompatible
+ * with it.
+ */
 function* resume(h: HandoverContext, migration: Migration, why: Refusal): Steps<Decision> {
   const { e, handover } = h;
   const cut = migration.backup === null ? e.target.cut : migration.earlier;
@@ -113,7 +126,10 @@ function* resume(h: HandoverContext, migration: Migration, why: Refusal): Steps<
   return { ...beginReturn(e, handover, why), cut: cut ?? null };
 }
 
-/** Fails closed. The row names nobody and says the last schema that was reached, where a mended build goes on. */
+/**
+ * Fails closed. The row names no holder and has the last schema that was reached, so a fixed build can continue from
+ * there.
+ */
 function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: string): Steps<Decision> {
   const { e, plan } = h;
   const { cut } = e.target;
@@ -124,7 +140,10 @@ function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: 
   return yield* giveUp(h, givenUp(why, cut, plan, because), cut);
 }
 
-/** Frees the target for `idunn restore` or `idunn up`. Its cut keeps the incident open, and continuity at rest. */
+/**
+ * Frees the target for `idunn restore` or `idunn up`. The open cut keeps the incident open and stops continuity from
+ * restarting.
+ */
 function* giveUp(h: HandoverContext, why: Refusal, cut: OpenCut): Steps<Decision> {
   const { e, plan, state } = h;
   const { subject, launch } = h.handover.successor;

@@ -16,7 +16,10 @@ import { BEST_EFFORT_ATTEMPTS, bestEffort, repeat, type Steps } from '../steps/s
 import { replaceState } from './restore-state.ts';
 import { stopEverything } from './stop-everything.ts';
 
-/** `stopping`: every process ends. That is recorded before anything that could find them again is deleted (I6). */
+/**
+ * `stopping`: stops every process. That is recorded before Idunn deletes anything that it needs to find the processes
+ * again (I6).
+ */
 export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
   if (!state.gone) {
     if (tx.request.kind !== 'leave') {
@@ -28,17 +31,17 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
     }
     yield* stopToLeave(tx, e, state);
     if (state.fenced !== true) yield* revokeLease(e);
-    // The region goes on from here, beside the clearing away.
+    // The region continues from here, concurrently with the cleanup.
     return persist({ ...state, gone: true, fenced: true });
   }
   if (tx.request.kind === 'restore') return yield* replaceState(tx, e, state, tx.request.file);
-  // After a fence the data may be the next home's already, as it is before an arrival.
+  // After a fence, the data may already belong to the next home. The same holds before an arrival.
   if (tx.request.kind !== 'arrive' && state.fenced !== true) yield* revokeLease(e);
   yield* retireReplicas(e);
   return stayDown(tx, e, state);
 }
 
-/** `stopping` on a machine that was destroyed: only the observer has anything left of the target. */
+/** `stopping` on a destroyed machine: only the observer still has anything of the target. */
 export function* decideStoppedUnseen(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -51,8 +54,8 @@ export function* decideStoppedUnseen(
 }
 
 /**
- * Lets the lease row name nobody, unless it names a stranger (I1). The holder is gone and the next handover moves the
- * row anyway, so a store that is locked or unreadable does not block the stop.
+ * Clears the holder from the lease row, unless the row names an unknown activation (I1). The holder is gone and the
+ * next handover moves the row anyway, so a locked or unreadable store does not block the stop.
  */
 function* revokeLease(e: DeployEvidence): Steps {
   const last = lastServed(e.target);
@@ -81,7 +84,7 @@ function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stop
   const last = lastServed(e.target);
   const left = isMove(tx.request) ? ({ left: true } as const) : null;
   const before = onDuty(e.target) === null ? e.target.down : undefined;
-  // An operator's word replaces a leave, and no leave replaces it.
+  // An operator's `down` overwrites a recorded leave. A leave never overwrites an operator's `down`.
   const wasDown = before !== undefined && (left !== null || before.left !== true);
   const down = { last: last === null ? null : deployableOf(last), ...requesterIn(tx), at: e.now, ...left };
   const extra = [{ kind: 'continuity', id: tx.target, value: null }] as const;

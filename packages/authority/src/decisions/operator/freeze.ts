@@ -17,17 +17,20 @@ export function stopNote(stop: 'freeze' | 'hold', { by, reason, since, also = []
   return [`the ${stop} of ${by}: ${reason} (since ${since})`, ...others, ...unreadable].join('; and ');
 }
 
-/** Nothing stops an arrival: the region reads the hold before it takes a service. */
+/** No freeze or hold blocks an arrival, because the region reads the hold before it takes a service. */
 const stopFor = (tx: TransactionRecord, e: DeployEvidence): DeployEvidence['freeze'] =>
   tx.request.kind === 'arrive' ? absent : isRestart(tx) ? e.hold : e.freeze;
 
-/** The stop that paused the clock was cleared. `decide` resumes the clock before it checks any deadline. */
+/**
+ * True if the freeze or hold that paused the clock was cleared. `decide` resumes the clock before it checks any
+ * deadline.
+ */
 export const isThawed = (tx: TransactionRecord, e: DeployEvidence): boolean =>
   tx.clock.frozenSince !== null && stopFor(tx, e).kind === 'absent';
 
 /**
- * Comes before each irreversible step (I8). An engaged or unreadable freeze blocks the transaction and pauses its
- * clock. Returns the reading that let it pass, for the caller to record.
+ * Runs before each irreversible step (I8). An engaged or unreadable freeze blocks the transaction and pauses its clock.
+ * Returns the reading that let the transaction pass, for the caller to record.
  */
 export function* passFreeze(
   tx: TransactionRecord,

@@ -13,8 +13,8 @@ import { stopNote } from './freeze.ts';
 import { takeToStop } from './stop-everything.ts';
 
 /**
- * `idunn remove` begins like `idunn down`. It cannot be undone, so a freeze stops it (I8). It is refused and does not
- * wait, because no other command can be queued behind it.
+ * `idunn remove` begins like `idunn down`. It cannot be undone, so a freeze blocks it (I8). It is refused instead of
+ * waiting, because no other command can be queued behind it.
  */
 export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const dependents = neededBy(e);
@@ -24,7 +24,7 @@ export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallibl
   }
   if (tx.request.kind === 'remove' && !tx.request.deleteState) yield* failOn(whyNotForgotten(e.target));
   const taking = yield* takeToStop(tx, e);
-  // The command that ends a further replica has read the freeze, or is a `down`, which none stops.
+  // The command that removes a further replica has already read the freeze, or is a `down`, which no freeze blocks.
   if (isFurther(tx.target)) return taking;
   const plan = (lastServed(e.target) ?? flipsOf(e.target)[0])?.plan ?? null;
   const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the target', untilMs: null });
@@ -44,10 +44,10 @@ const WHAT: Readonly<Record<TargetPart, string>> = {
   records: 'the deletion of its records',
 };
 
-/** `removing`: the records say where everything else is, so they go only once that is recorded as gone (I6). */
+/** `removing`: the records locate everything else, so they are deleted only after the rest is recorded as gone (I6). */
 export function* decideRemoving(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'removing'>): Steps<Decision> {
   if (!state.cleared) {
-    // Route and files are the whole target's.
+    // The route and the files belong to the whole target.
     if (!isFurther(tx.target)) yield* erasePart(tx, e, 'route');
     yield* erasePart(tx, e, 'observer');
     if (tx.request.kind === 'remove' && tx.request.deleteState) yield* erasePart(tx, e, 'state');
@@ -58,7 +58,7 @@ export function* decideRemoving(tx: TransactionRecord, e: DeployEvidence, state:
   return conclude(state, 'done', resultAbout(null, null), { forgets: true });
 }
 
-/** There is no way back, so a part that cannot be deleted is an incident, and is tried again until it can. */
+/** A removal cannot be undone. If a part cannot be deleted, Idunn opens an incident and retries until it succeeds. */
 function* erasePart(tx: TransactionRecord, e: DeployEvidence, part: TargetPart): Steps {
   const effect = { kind: 'erase', part, transaction: tx.id, by: requesterIn(tx) } as const;
   const next = decideBy(retryForever(e, effect, { what: WHAT[part], untilMs: null }));

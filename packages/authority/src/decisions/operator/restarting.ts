@@ -32,7 +32,7 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   return { ...issued, pause, foreignMs, entered: issued.entered.map((line) => ({ ...line, note: pauseNote(pause) })) };
 }
 
-/** Nothing is stopped for a release that could not start again, and no file is taken from a running program (I7). */
+/** Idunn stops nothing for a release that could not start again, and moves no file away from a running program (I7). */
 function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, plan: Plan): Fallible {
   const { activation } = replica.document;
   const added = yield* checkServingFiles(e, replica, plan, tx.id);
@@ -49,7 +49,7 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
   yield* recordWarning(tx, files.value);
 }
 
-/** Continuity's restart may go on for ever. This wait has a deadline, so that it does not block the queue. */
+/** Continuity's restart may retry indefinitely. This wait has a deadline, so that it does not block the queue. */
 function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
   if (other === null) return;

@@ -29,7 +29,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const duty = onDuty(e.target);
   const asked = { restore: tx.id, plan: digest, file, ...(duty?.plan === digest ? ({ restarts: true } as const) : {}) };
   const backup = yield* attempt(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
-  // Nothing is stopped for a release that could not start again.
+  // Do not stop the service if its release could not start again.
   if (duty?.plan === digest && !isGone(e, duty.document.activation)) {
     const files = yield* checkServingFiles(e, duty, plan, tx.id);
     if (!files.ok) yield fail(files.refusal);
@@ -47,8 +47,8 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
 }
 
 /**
- * Schemas from before a migration, which the plan need not accept. No build starts on them: the target is down, or its
- * failed candidate goes. The next deployment finds the schema in the rows.
+ * Schemas from before a migration, which the plan need not accept. No build starts on them, because the target is down
+ * or its failed candidate is removed. The next deployment finds the schema in the rows.
  */
 function undoing({ target }: DeployEvidence, { transition }: Plan): { readonly undoes?: readonly string[] } {
   const earlier = [...(target.migrated?.left ?? []), ...(transition?.migrations.flatMap(({ from }) => from) ?? [])];
@@ -56,7 +56,7 @@ function undoing({ target }: DeployEvidence, { transition }: Plan): { readonly u
   return undoes.length === 0 ? {} : { undoes };
 }
 
-/** Only a state that this target may own is replaced (I1). Returns the highest epoch that its claim knows. */
+/** Idunn replaces only a state that this target may own (I1). Returns the highest epoch in the state's claim. */
 function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<number> {
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') return yield fail(claim.why);
@@ -72,7 +72,7 @@ function intentOf(
   backup: EffectResult<'verify-backup'>,
   claimedEpoch: number,
 ): RestoreIntent {
-  // The rows may be unreadable: a damaged state is what backups are for.
+  // The rows may be unreadable, because a restore is often run on a damaged state.
   const inRows = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
   const epoch = Math.max(e.target.highestEpoch, claimedEpoch, backup.epoch, ...inRows) + 1;
   const over = e.claim.kind === 'seen' && !isOwnClaim(plan, e.claim.value) ? e.claim.value : null;
@@ -81,7 +81,8 @@ function intentOf(
 
 /** The release that served last opens the state next. In a fresh fleet, that is what `idunn up` would deploy. */
 function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
-  // A candidate that failed after its migration may hold the lease, but the way back is that of the build before it.
+  // A candidate that failed after its migration may hold the lease, but the restore uses the plan of the previous
+  // build.
   const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
   if (last !== undefined) return persist({ phase: 'planned', plan: last });
   const untilMs = deadlineMs(tx, 'planned', null);
@@ -93,8 +94,8 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
 }
 
 /**
- * Replaces the state once every process is gone. The target stays taken until the state is whole, old or new. Then
- * continuity restarts what is on duty (I9).
+ * Replaces the state once every process is gone. The target stays locked until the state is complete, either old or
+ * new. Then continuity restarts the replica on duty (I9).
  */
 export function* replaceState(
   tx: TransactionRecord,
@@ -110,7 +111,8 @@ export function* replaceState(
   if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);
   const { outcome } = answered;
-  // Continuity restarts it without a back-off: it was stopped on purpose, and a bad state may be why it kept dying.
+  // Continuity restarts the service without a back-off. It was stopped on purpose, and a bad state may have caused its
+  // earlier crashes.
   const target = { restoredAt: e.now };
   if (outcome.ok) {
     const known = yield* acceptState(e, planOf(e, plan));
@@ -128,7 +130,7 @@ export function* replaceState(
     });
   }
   const { code, reason, remedy } = outcome.refusal;
-  // A driver that threw may have begun (I10).
+  // A driver that threw may already have begun the replacement (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault') {
     return conclude(state, 'aborted', resultAbout(onDuty(e.target), outcome.refusal), { target });
   }

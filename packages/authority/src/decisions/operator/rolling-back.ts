@@ -12,8 +12,8 @@ import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
 
 /**
- * `idunn rollback`: checks a retained release and its plan (F13), and enters `sealed` with it. From there on it is a
- * deployment like any other, so the process that runs is held against the seal (F19).
+ * `idunn rollback`: checks a retained release and its plan (F13), and enters `sealed` with it. From there it is an
+ * ordinary deployment, so the running process is compared with the seal (F19).
  */
 export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
   const chosen = chooseRelease(e.target, to);
@@ -28,7 +28,7 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
     yield fail(refusal('lease-row-unreadable', unread));
   }
   const { plan } = yield* checkedPlan(tx, e, asked);
-  // The rows say which schema the state has (I10).
+  // Only the rows show which schema the state has (I10).
   if (unread !== null && plan.state !== null) yield wait(unread, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
   yield* failOn(whyUnfit(e.target, plan, null));
   yield* failOn(whyStateMovedOn(e.target, chosen.value, plan, e.rows));

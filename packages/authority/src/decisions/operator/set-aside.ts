@@ -20,15 +20,15 @@ export interface TakeoverContext {
   readonly untilMs: number | null;
 }
 
-/** An activation in the target's way, and the epoch under which the lease row names it. */
+/** An activation that blocks the target, and the epoch under which the lease row names it. */
 interface Stranger {
   readonly activation: string;
   readonly epoch: number | null;
 }
 
 /**
- * Stops an activation that no record explains, and records it as an ended launch of this target. The lease row stays as
- * it is until the next handover moves it (I1).
+ * Stops an activation that is not in the records, and records it as an ended launch of this target. The lease row is
+ * unchanged until the next handover moves it (I1).
  */
 export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
   const { tx, e, plan, confirm } = at;
@@ -55,7 +55,7 @@ function strangersOf(e: DeployEvidence, row: LeasePosition | null): readonly Str
   return [{ activation: row.activation, epoch: row.epoch }, ...running];
 }
 
-/** A launch of the restart that owns the target is no stranger. */
+/** A launch by the restart that owns the target does not count as unknown. */
 const isStranger = (e: DeployEvidence, row: LeasePosition): boolean =>
   strangerHolds(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
 

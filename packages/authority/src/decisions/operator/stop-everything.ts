@@ -13,12 +13,12 @@ import type { EffectOf } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
 
-/** The grace of an unrecorded launch, whose plan is unknown. */
+/** The grace period for an unrecorded launch, whose plan is unknown. */
 const UNRECORDED_GRACE_MS = 10_000;
 
 /**
- * Takes the target in order to stop all of its processes. A restart is asked to give way first, so that a release which
- * keeps failing can be stopped too. The commit that enters `stopping` is the intent (I6).
+ * Takes the target in order to stop all of its processes. A running restart is asked to yield first, so that a release
+ * which keeps failing can be stopped too. The commit that enters `stopping` is the intent (I6).
  */
 export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Persist> {
   const { takenBy, restart, awaitedBy, draining } = e.target;
@@ -35,9 +35,10 @@ export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Per
 }
 
 /**
- * Empties the route, lets open requests finish, and stops every launch of the target. Returns once each was seen gone.
- * An unreachable proxy delays the end of this step, but not the stop. `drained`: requests have had their time.
- * `in-the-cut`: new ones wait as well, so a program with state gets only the grace of a handover.
+ * Empties the route, lets open requests finish, and stops every launch of the target. Returns once each launch is
+ * confirmed gone. An unreachable proxy delays the end of this step, but not the stop. `drained`: requests have already
+ * had their drain time. `in-the-cut`: new requests are also being held, so a program with state gets only a handover's
+ * grace period.
  */
 export function* stopEverything(
   tx: TransactionRecord,
@@ -59,12 +60,12 @@ export function* stopEverything(
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
     yield* endProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
   }
-  // The candidate of a deployment that waits for the target goes on.
+  // A take-off leaves running the candidate of a deployment that waits for the target.
   if (!isTakeOff(tx)) yield* stopUnrecorded(e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
 }
 
-/** After a restore of the records, the route may lead to a later build that they do not know. */
+/** After the records were restored, the route may point to a later build that is not in them. */
 function servesAnotherBuild(e: DeployEvidence): boolean {
   const members = e.route.kind === 'seen' ? e.route.value.members : [];
   const own = new Set<string>(incumbentsOf(e).map(({ incarnation }) => incarnation));

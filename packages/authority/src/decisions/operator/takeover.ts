@@ -32,7 +32,7 @@ function* foreignClaim({ e, plan, untilMs }: TakeoverContext): Fallible<OwnerCla
   return yield wait(what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
 }
 
-/** The operator's confirmation that a foreign owner is gone. The next handover intent uses it up. */
+/** The operator's confirmation that a foreign owner is gone. The next handover intent consumes it. */
 function* consent({ tx, e, confirm }: TakeoverContext, foreign: OwnerClaim): Fallible<ExtraWrite> {
   const { fleet, target, stateId, highestEpoch } = foreign;
   const owner = `${fleet}/${target}`;

@@ -10,8 +10,8 @@ import { decideBy } from '../steps/steps.ts';
 type Kind = NonNullable<TransactionRecord['withdrawal']>['kind'];
 
 /**
- * Why a transaction cannot be cancelled or expired; `null` if it can. The engine asks this in the compare-and-swap that
- * records the withdrawal, so the transaction cannot pass its fence in between.
+ * Why a transaction cannot be cancelled or expired, or `null` if it can. The engine checks this in the compare-and-swap
+ * that records the withdrawal, so the transaction cannot pass its fence in between.
  */
 export function whyNotWithdrawn(tx: TransactionRecord, kind: Kind): Refusal | null {
   return kind === 'cancel' ? whyNotCancelled(tx) : whyNotExpired(tx);
@@ -22,7 +22,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   if (tx.ended || tx.withdrawal !== null || phase === 'aborting') {
     return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
   }
-  // Only a hold suspends restarts (I9), and a leave may be what ends a second writer.
+  // Only a hold suspends restarts (I9), and a leave may be needed to stop a second writer.
   const endsReplica = tx.request.kind === 'remove' && isFurther(tx.target);
   if (tx.request.kind === 'continuity' || tx.request.kind === 'leave' || endsReplica) {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);

@@ -18,7 +18,7 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 import { abort, withAutopsy } from './failing.ts';
 
-/** Gives a handover up. `fenced` is false only while nothing has moved and the incumbent can simply go on. */
+/** Abandons a handover. `fenced` is false only while nothing has moved and the incumbent can simply continue. */
 export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): Steps<Decision> {
   const { tx, e, state, handover } = h;
   const { subject, launch } = handover.successor;
@@ -34,9 +34,9 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   const why = yield* withAutopsy(e, launch, cause);
   const way = tx.migration === undefined ? 'return' : wayOut(h, tx.migration, why);
   if (way !== 'return') return way;
-  // The next arrival mends rows that differ.
+  // An arrival needs no operator: the next arrival repairs rows that differ.
   if (mayBeTorn(h) && tx.request.kind !== 'arrive') return callOperator(state, subject, why);
-  // The incumbent opens this state. An earlier cut stays until a build is admitted.
+  // The incumbent can open this state. An earlier cut stays until a build is admitted.
   if (tx.migration) return { ...beginReturn(e, handover, why), ...(tx.migration.earlier ? {} : { cut: null }) };
   const remedy = whyBarred(e, handover);
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
@@ -47,13 +47,13 @@ export function* abortHandover(...what: Parameters<typeof abort>): Steps<Decisio
   return { ...(yield* abort(...what)), target: { takenBy: null } };
 }
 
-/** The transaction can neither finish nor go back. Idunn tells the operator once and keeps trying. */
+/** The transaction can neither finish nor roll back. Idunn notifies the operator once and keeps trying. */
 export const callOperator = (state: HandoverContext['state'], build: Deployable | null, why: Refusal): Decision =>
   persist({ ...state, stuck: why }, { result: { outcome: 'operator-required', ...resultAbout(build, why) } });
 
 /**
- * The way back is barred if the candidate may have written a schema that the incumbent does not accept. A candidate
- * that the lease row never named wrote nothing (I1, I9).
+ * A rollback is barred if the candidate may have written a schema that the incumbent does not accept. A candidate that
+ * the lease row never named wrote nothing (I1, I9).
  */
 export function whyBarred(e: DeployEvidence, handover: Handover): string | null {
   const incumbent = handover.predecessors[0];
@@ -86,7 +86,10 @@ export function beginReturn(
   );
 }
 
-/** After a restore, of the state or of the records, the incumbent may not open the state. Epoch 0 is a new row. */
+/**
+ * After a restore of the state or of the records, the incumbent may be unable to open the state. Epoch 0 marks a new
+ * row.
+ */
 const isShutOut = (e: DeployEvidence, handover: Handover, incumbent: Replica): boolean =>
   leaseStaysPut(e, handover, incumbent) && (foreignRow(e, planOf(e, incumbent.plan))?.epoch ?? 0) > 0;
 
@@ -116,7 +119,7 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
   };
 }
 
-/** Both sides keep their lease rows in the same place. If they do not, the incumbent's row never moved. */
+/** True if both sides keep their lease rows in the same place. Otherwise the incumbent's row never moved. */
 export function leaseStaysPut(e: DeployEvidence, { successor }: Handover, incumbent: Replica): boolean {
   const [here, there] = [successor.subject.plan, incumbent.plan].map((digest) => planOf(e, digest).state?.lease);
   return here === there;

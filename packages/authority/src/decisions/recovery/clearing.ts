@@ -17,7 +17,7 @@ export function* clearAborted(tx: TransactionRecord, e: DeployEvidence, state: S
   yield* resumeIncumbent(tx, e, state);
   if (subject !== null && launch !== null) {
     if (!state.gone) {
-      // A program that ran without a grant may be writing, so all of its processes must be seen gone (I1).
+      // A program that ran without a grant may be writing, so all of its processes must be confirmed gone (I1).
       yield* endProcess(e, launch, planOf(e, subject.plan), { wholeTree: why.code === 'ran-before-grant' });
       return persist({ ...state, gone: true });
     }
@@ -42,9 +42,10 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   const [replica, ...leaving] = state.leaving;
   if (replica === undefined) return enter({ phase: 'complete' }, { leaves: 'end' });
   const launch = launchOf(replica);
-  // A successor of the same build shares the incarnation: its requests would be counted, and it needs the Expected.
+  // A successor of the same build shares the incarnation. Its requests would be counted too, and it still needs the
+  // Expected record.
   const isShared = replica.incarnation === state.admitted.incarnation;
-  // Replicas have the built-in router, which counts only what has left.
+  // Targets with replicas use the built-in router, which counts only the requests of members that have left the route.
   if (!isShared || state.outcome !== undefined || isFurther(tx.target)) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
@@ -75,7 +76,10 @@ export function* awaitRequests(
   yield retryAfter(e, effect, wait(what, remedy, { untilMs, wakeAtMs }));
 }
 
-/** Stops a launch and waits for its observed exit. With `wholeTree`, every child process must be seen gone too. */
+/**
+ * Stops a launch and waits until its exit is observed. With `wholeTree`, every child process must be confirmed gone
+ * too.
+ */
 export function* endProcess(
   e: DeployEvidence,
   launch: Launch,
@@ -86,21 +90,22 @@ export function* endProcess(
   const answered = yield* ask(e, effect);
   const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
   if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree)) return;
-  // No start comes before the mint is recorded. Without control groups, a driver cannot say so of a refused mint (I9).
+  // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
+  // mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;
   const incident = answered.attempts < BEST_EFFORT_ATTEMPTS ? undefined : 'fence-not-proven';
   const what = `every process of ${launch.id} to be gone`;
   yield retryAfter(e, effect, wait(what, 'idunn doctor', { wakeAtMs: retryAtMs(answered), incident }));
 }
 
-/** The recorded handle, or the one that the start answered before it could be recorded. */
+/** The recorded handle, or the one that the start returned before it could be recorded. */
 function handleOf(e: DeployEvidence, launch: Launch): WorkloadHandle | null {
   if (launch.step === 'observed' || launch.step === 'current') return launch.handle;
   const started = e.answers[`start ${launch.id}`]?.outcome;
   return started?.ok === true ? (started.value as WorkloadHandle) : null;
 }
 
-/** Stops a launch and retires its activation, so that a start which is still under way fails (I1). */
+/** Stops a launch and retires its activation, so that a start still in progress fails (I1). */
 export function* spend(...[e, launch, plan, options]: Parameters<typeof endProcess>): Steps {
   yield* endProcess(e, launch, plan, options);
   yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended activation to be removed');

@@ -6,7 +6,7 @@ import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence, slotOf } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Fallible, type Steps } from '../steps/steps.ts';
 
-/** What exists of a candidate when its deployment fails. A transaction's state can be passed as it is. */
+/** The parts of a candidate that exist when its deployment fails. A transaction's state can be passed directly. */
 interface Remains {
   readonly phase?: string;
   readonly subject?: Deployable | null;
@@ -43,8 +43,8 @@ export function* abort(
 }
 
 /**
- * Adds the candidate's last presence, probe and log lines to a refusal. This comes first, because the log is removed
- * with the activation. An unreadable log does not block the way back (I7).
+ * Adds the candidate's last presence, probe and log lines to a refusal. This runs first, because the log is removed
+ * with the activation. An unreadable log does not block the rollback (I7).
  */
 export function* withAutopsy(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
   const { word } = slotOf(e, launch.id);
@@ -56,7 +56,7 @@ export function* withAutopsy(e: DeployEvidence, launch: Launch, why: Refusal): S
   return tell(why, { ...(exit === null ? {} : { exit }), log, presence, probe: lastProbe(e) ?? reading });
 }
 
-/** Where a companion failed, its log tells why. */
+/** The companion that failed, if any. Its log shows the cause. */
 function companionIn({ detail }: Refusal): { readonly process?: string } {
   const process = typeof detail === 'object' && detail !== null && 'process' in detail ? detail['process'] : null;
   return typeof process === 'string' ? { process } : {};
@@ -72,7 +72,7 @@ function tell(why: Refusal, words: { readonly [name: string]: Json }): Refusal {
   return { ...why, detail };
 }
 
-/** The status and body of the stable route's last answer; `null` if nothing was probed. */
+/** The status and body of the stable route's last response. `null` if nothing was probed. */
 function lastProbe(e: DeployEvidence): Json {
   const probe = answerTo<'observe-route'>(e, { kind: 'observe-route', route: '', path: '' });
   if (probe === undefined) return null;

@@ -9,9 +9,9 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { beginReturn, leaseStaysPut, whyBarred } from './abandon.ts';
 
 /**
- * The row names an aborted candidate without an intent: the candidate wrote the row itself, or the records were
- * restored from a backup. The incumbent could never write again, so Idunn takes the way back once the candidate is
- * gone. `null` if that does not apply.
+ * Handles a row that names an aborted candidate although no intent exists. Either the candidate wrote the row itself,
+ * or the records were restored from a backup. The incumbent could never write again, so Idunn rolls back once the
+ * candidate is gone. Returns `null` in any other case.
  */
 export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'aborting'>): Decision | null {
   const { subject, launch, gone } = state;

@@ -18,7 +18,7 @@ import { giveWayIfStuck, isSuperseded } from './supersede.ts';
 
 type Returning = StateOf<'returning'>;
 
-/** The way back after the fence: the incumbent regains the lease and the route, then Idunn removes the candidate. */
+/** The rollback after the fence: the incumbent regains the lease and the route, then Idunn removes the candidate. */
 export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state: Returning): Steps<Decision> {
   const { subject, launch } = state.candidate;
   if (!state.settled) {
@@ -38,7 +38,10 @@ export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state
   return conclude(state, 'rolled-back', { ...resultAbout(onDuty(e.target), state.why), ...counted });
 }
 
-/** A candidate without a recorded process may still have started. It ends first if the two cannot overlap (I1). */
+/**
+ * A candidate without a recorded process may still have started. Stop it first if it cannot overlap with the incumbent
+ * (I1).
+ */
 function* spendUnrecordedCandidate({ e, handover, plan }: HandoverContext, state: Returning): Steps {
   if (state.gone || handover.predecessors.length > 0) return;
   if (!standsAlone(planOf(e, state.candidate.subject.plan)) && !handoverEndsFirst(e, handover)) return;
@@ -46,17 +49,20 @@ function* spendUnrecordedCandidate({ e, handover, plan }: HandoverContext, state
   yield persist({ ...state, gone: true });
 }
 
-/** A first deployment has no incumbent: afterwards the lease row and the route name nobody. */
+/**
+ * Rolls back a first deployment, which has no incumbent. Afterwards the lease row has no holder and the route has no
+ * member.
+ */
 function* returnToNobody(tx: TransactionRecord, e: DeployEvidence, state: Returning): Steps<Decision> {
   const plan = planOf(e, state.candidate.subject.plan);
   yield* endProcess(e, state.candidate.launch, plan, { wholeTree: plan.state !== null && !state.gone });
-  // The next arrival takes the rows over as they are, so a failed one tries once and does not wait for them.
+  // The next arrival adopts the rows as they are, so a failed arrival tries to revoke the lease once and does not wait.
   if (tx.request.kind !== 'arrive' || isRevocable(e, state)) yield* revokeLease(e, state, plan);
   if (plan.route !== null) yield* emptyRoute(e, state);
   return persist({ ...state, settled: true, stuck: null }, { target: { takenBy: null } });
 }
 
-/** Calls the operator once if the return to nobody still waits at the deadline. */
+/** Notifies the operator once if `returnToNobody` is still waiting at the deadline. */
 function withDeadline(tx: TransactionRecord, e: DeployEvidence, state: Returning, decision: Decision): Decision {
   if (decision.kind !== 'wait' || state.stuck !== null) return decision;
   const untilMs = deadlineMs(tx, 'route-observed', planOf(e, state.candidate.subject.plan));
@@ -78,7 +84,7 @@ function* revokeLease(e: DeployEvidence, state: Returning, plan: Plan): Steps {
   // Idunn revokes only its own launches, because its records may be older than what runs (I1, I10).
   const isOurs = isCandidate(state, activation) || (e.holder.issued && e.holder.found.kind === 'absent');
   if (!isOurs) return yield* leaveToStranger(e, state, activation);
-  // The next deployment can move rows that agree, but cannot finish half a move (I1).
+  // The next deployment can move rows that agree, but cannot finish a partial move (I1).
   if (isSuperseded(e, state.stuck) && agreedPosition(e.rows) !== null) return;
   const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
   const effect = { ...swapOf(state.candidate.subject, plan, move), release: null, stateSchema: row.stateSchema };
@@ -97,7 +103,7 @@ function isRevocable(e: DeployEvidence, state: Returning): boolean {
 const isCandidate = ({ candidate }: Returning, activation: string): boolean =>
   activation === candidate.launch.id || candidate.spent.includes(activation);
 
-/** A stranger holds the lease. Idunn calls the operator and waits, unless another command is queued. */
+/** An unknown activation holds the lease. Idunn notifies the operator and waits, unless another command is queued. */
 function* leaveToStranger(e: DeployEvidence, state: Returning, activation: string): Steps {
   const remedy = setAsideBy(e.target.target, activation);
   const why = { ...refusal('lease-row-unexpected', `Nothing is given back: the row names ${activation}.`), remedy };
@@ -107,7 +113,10 @@ function* leaveToStranger(e: DeployEvidence, state: Returning, activation: strin
   yield wait(what, remedy, { wakeAtMs: nextLookMs(e), incident: 'lease-row-unexpected' });
 }
 
-/** An earlier publication may still reach the proxy. An empty stage voids it, and only then is the route read (I3). */
+/**
+ * An earlier publication may still reach the proxy. Staging an empty route invalidates it, and only then is the route
+ * read (I3).
+ */
 function* emptyRoute(e: DeployEvidence, state: Returning): Steps {
   const { route } = e;
   const stage = { kind: 'stage-route', plan: state.candidate.subject.plan, members: [] } as const;
@@ -117,6 +126,6 @@ function* emptyRoute(e: DeployEvidence, state: Returning): Steps {
   if (route.kind !== 'seen' || !route.value.members.some(({ activation }) => isCandidate(state, activation))) return;
   const publishing = { what: 'the proxy to publish an empty route', untilMs: null };
   yield* outcomeOf(e, { kind: 'publish-route', staged }, publishing);
-  // Whatever the proxy answered, the route still names the candidate.
+  // The route still names the candidate, regardless of the proxy's reply.
   yield repeat(e, stage, publishing);
 }

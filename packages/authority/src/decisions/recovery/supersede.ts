@@ -9,7 +9,7 @@ import { endProcess, spend } from './clearing.ts';
 
 /**
  * Ends a handover so that a later command can take the target. The launch that the lease row names is recorded as
- * stranded, dead or alive: it is the next incumbent, and continuity restarts it if nothing replaces it (I9).
+ * stranded, whether or not it runs. It is the next incumbent, and continuity restarts it if nothing replaces it (I9).
  */
 export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeName): Steps<Decision> {
   const { e, plan } = h;
@@ -17,7 +17,7 @@ export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeNam
   if (h.progress.at !== 'granted' || launch.step !== 'current') yield* spend(e, launch, plan);
   const before = e.target.stranded;
   const stranded = holderIn(e, h.handover) ?? before;
-  // No record would name the replica that was stranded before, so it must not stay behind.
+  // No record will name the previously stranded replica any more, so stop it.
   if (before !== null && before.document.activation !== stranded?.document.activation) {
     yield* spend(e, launchOf(before), plan);
   }
@@ -29,7 +29,7 @@ export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeNam
 export const isSuperseded = (e: DeployEvidence, stuck: Refusal | null): stuck is Refusal =>
   stuck !== null && e.target.queue.length > 1;
 
-/** A stuck deployment gives way to the next command, unless the lease may be half moved. */
+/** A stuck deployment yields to the next command, unless the lease may be partly moved. */
 export function* giveWayIfStuck(h: HandoverContext): Steps {
   const { e, state } = h;
   if (!isSuperseded(e, state.stuck) || mayBeTorn(h)) return;

@@ -3,8 +3,9 @@ import { attempt, type Fallible } from '../steps/steps.ts';
 import { isRegional, whyNotClaimed } from './home.ts';
 
 /**
- * The region gets the package before its program may write, so that another machine can run what wrote last. It comes
- * after the freeze, because a failover would start what was announced. A restart needs no bucket under a claim.
+ * Stores the package in the region before its program may write, so that another machine can run the build that wrote
+ * last. This follows the freeze check, because a failover would start the announced build. A restart under a claim
+ * needs no bucket.
  */
 export function* announce(at: CandidateContext): Fallible {
   const { tx, e, subject, plan, untilMs } = at;

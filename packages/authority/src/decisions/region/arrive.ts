@@ -15,8 +15,8 @@ import { attempt, bestEffort, decideBy, type Fallible, fail, type Steps } from '
 import { firstEpochOf, whyNotHome } from './home.ts';
 
 /**
- * An arrival first sees every process of the target gone, as `down` does. Then it is a first deployment of a sealed
- * release: it has no incumbent, so its failure leaves nothing to bring back.
+ * An arrival first confirms that every process of the target is gone, as `down` does. It then runs as a first
+ * deployment of a sealed release. It has no incumbent, so a failure leaves nothing to restart.
  */
 export function* beginArrival(tx: TransactionRecord, e: DeployEvidence, request: ArriveRequest): Steps<Decision> {
   const admitted = arrived(e, request);
@@ -26,7 +26,7 @@ export function* beginArrival(tx: TransactionRecord, e: DeployEvidence, request:
   return isEmpty ? startArrival(tx, e, request) : stopping;
 }
 
-/** What was admitted under this stamp, in this boot, and has not left since. */
+/** The replica that was admitted under this stamp in this boot, if it has not left since. */
 function arrived(
   { target: { admitted, arrival }, home, now }: DeployEvidence,
   { stamp }: ArriveRequest,
@@ -35,7 +35,10 @@ function arrived(
   return isOfStamp && admitted?.runningSince.bootId === now.bootId ? admitted : null;
 }
 
-/** Nothing of the target runs. `stopped` records that, where something had to be stopped. */
+/**
+ * Starts the arrival once nothing of the target runs. `stopped` holds the changes to record if something had to be
+ * stopped.
+ */
 export function startArrival(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -48,8 +51,8 @@ export function startArrival(
 }
 
 /**
- * The claim is the proof that whoever the rows name writes no more to this data, so they are taken over unasked (R2).
- * Returns their epoch.
+ * Takes over the lease rows without confirmation, because the claim proves that their holder no longer writes to this
+ * data (R2). Returns their epoch.
  */
 export function* adoptState(
   { target }: TransactionRecord,
@@ -69,8 +72,8 @@ export function* adoptState(
 }
 
 /**
- * A service that is down moves without an arrival. Its first deployment under the new stamp takes the rows over, if it
- * can; if not, the handover says what is wrong with them.
+ * A service that is down moves without an arrival. Its first deployment under the new stamp takes over the rows if it
+ * can. If it cannot, the handover reports what is wrong with them.
  */
 export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable): Steps<number> {
   const { home, others, target } = e;
@@ -87,7 +90,10 @@ const movedOn = (target: string, { revision }: Deployable, schema: string): Refu
     `The state of ${target} was written as ${schema}, which ${revision.slice(0, 12)} does not accept.`,
   );
 
-/** An arrival ends at its deadline, for a later move, and when the claim is no longer its own; `null` if it goes on. */
+/**
+ * Ends an arrival at its deadline, when a later move exists, or when it has lost the claim. Returns `null` if it
+ * continues.
+ */
 export function arrivalEnds(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { request, state } = tx;
   if (request.kind !== 'arrive' || state.phase === 'returning' || !isPhase(state.phase)) return null;
@@ -113,7 +119,7 @@ function whyOver(tx: TransactionRecord, e: DeployEvidence, request: ArriveReques
 
 const dueMs = ({ intakeAt }: TransactionRecord, { withinMs }: ArriveRequest): number => intakeAt.monotonicMs + withinMs;
 
-/** No wait of an arrival sleeps past its deadline. */
+/** Caps each wait of an arrival at its deadline. */
 export function wakeWhenDue(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   const { request } = tx;
   if (request.kind !== 'arrive' || next.kind !== 'wait' || isPast(e, dueMs(tx, request))) return next;

@@ -17,8 +17,8 @@ import { decideBy, type Steps } from '../steps/steps.ts';
 import { isRegional, whyNotClaimed, whyNotHome } from './home.ts';
 
 /**
- * Before its fence a transaction goes on only at the service's home (R1); `null` if it does. It never makes a move wait
- * for what only the move can end, nor for a freeze.
+ * Before its fence, a transaction continues only at the service's home (R1). Returns `null` if it may continue. It
+ * never makes a move wait for a freeze, or for something that only the move can resolve.
  */
 export function awayFromHome(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { request, state } = tx;
@@ -45,9 +45,9 @@ function whyHindered(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null
   const duty = onDuty(e.target);
   const runsRegional = duty !== null && isRegional(e.plans[duty.plan]);
   const stops = tx.request.kind === 'down' || tx.request.kind === 'remove';
-  // A service of this machine alone may share its name with one of the region.
+  // A service that is local to this machine may have the same name as one in the region.
   if (stops && duty !== null && !runsRegional) return null;
-  // Without a region, what still has one can be stopped or replaced.
+  // If this machine is in no region, a running regional service can still be stopped or replaced.
   return whyNotHome(tx.target, e.home, isRegional(plan) || (runsRegional && e.home !== undefined));
 }
 
@@ -59,8 +59,8 @@ function planIn({ state }: TransactionRecord, e: DeployEvidence): Plan | null {
 }
 
 /**
- * Inside a handover the claim is read again for every start and grant, in either direction. Without it the handover
- * waits, or gives way if the service is elsewhere or about to move.
+ * During a handover in either direction, the claim is read again before every start and grant. Without the claim the
+ * handover waits. It yields if the service is elsewhere or about to move.
  */
 export function underClaim(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   const { state } = tx;
@@ -71,7 +71,7 @@ export function underClaim(tx: TransactionRecord, e: DeployEvidence, next: Decis
   const h = handoverContext(tx, e, state, state.passage);
   const isBlocked = next.kind === 'act' && [next.effect, ...(next.beside ?? [])].some(needsClaim);
   const isOver = e.target.move !== undefined || e.home?.kind === 'elsewhere';
-  // A successor that has its grant is led to its admission; any other would never get one.
+  // A successor that already has its grant continues to its admission. Any other successor would never get a grant.
   if (isOver && (isBlocked || h.progress.at !== 'granted')) return decideBy(giveWay(h, why));
   return isBlocked ? waitForHome(e, why, null) : next;
 }

@@ -12,7 +12,10 @@ export const leastEpoch = (home: HomeStanding | undefined): number =>
 
 export const isRegional = (plan: Plan | null | undefined): boolean => plan?.region !== undefined;
 
-/** Why an operator's command cannot go on here (R1); `null` if it can. `regional`: it concerns a region's plan. */
+/**
+ * Why an operator's command cannot continue on this machine (R1), or `null` if it can. `regional`: the command concerns
+ * a regional plan.
+ */
 export function whyNotHome(target: string, home: HomeStanding | undefined, regional: boolean): Refusal | null {
   switch (home?.kind) {
     case 'here':
@@ -29,7 +32,10 @@ export function whyNotHome(target: string, home: HomeStanding | undefined, regio
   }
 }
 
-/** Why nothing of a plan may be granted, brought back or joined here; `null` if it may. It needs the claim itself. */
+/**
+ * Why a plan may not be granted, restarted or joined on this machine, or `null` if it may. This requires holding the
+ * claim.
+ */
 export function whyNotClaimed(target: string, home: HomeStanding | undefined, plan: Plan | null): Refusal | null {
   if (!isRegional(plan)) return null;
   if (home?.kind !== 'unclaimed') return whyNotHome(target, home, true);

@@ -13,8 +13,8 @@ import { answerTo, can, type DeployEvidence, planOf } from '../steps/evidence.ts
 import { ask, bestEffort, type Steps } from '../steps/steps.ts';
 
 /**
- * `stopping` of a leave. Requests wait from the hold on, so only what fences happens after it. A program that its
- * epoch fences gets its usual time to exit, and the move does not wait for that.
+ * `stopping` for a leave. Requests wait once the hold begins, so only the fencing steps follow the hold. A program that
+ * its epoch fences gets its usual time to exit, and the move does not wait for the exit.
  */
 export function* stopToLeave(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps {
   if (state.fenced === true) return yield* stopEverything(tx, e, 'drained');
@@ -28,7 +28,10 @@ export function* stopToLeave(tx: TransactionRecord, e: DeployEvidence, state: St
   yield* stopEverything(tx, e, 'in-the-cut');
 }
 
-/** Companions and jobs end while the main process still serves. No epoch fences them, so it says if they are gone. */
+/**
+ * Stops companions and jobs while the main process still serves. No epoch fences them, so this returns whether they are
+ * gone.
+ */
 function* stopJoined(e: DeployEvidence, { plan, document: { activation } }: Replica): Steps<boolean> {
   const { launch, deadlines } = planOf(e, plan);
   const names = joinedNames(launch);
@@ -37,7 +40,7 @@ function* stopJoined(e: DeployEvidence, { plan, document: { activation } }: Repl
   return (yield* bestEffort(e, effect, `the further processes of ${activation} to end`, 1)) !== null;
 }
 
-/** The router counts from the hold on. A route without a member lets requests wait while its service moves. */
+/** The router counts requests once the hold begins. A route without a member holds requests while its service moves. */
 function* closeRoute(tx: TransactionRecord, e: DeployEvidence, replica: Replica): Steps {
   const { route, drainMs } = planOf(e, replica.plan);
   if (route === null) return;
@@ -49,7 +52,7 @@ function* closeRoute(tx: TransactionRecord, e: DeployEvidence, replica: Replica)
   yield* awaitRequests(tx, e, replica, { fromMs, withinMs: Math.min(drainMs, FINISH_MS) });
 }
 
-/** Whether the row names nobody now, and that fences all that is left of the target (I1). It is tried once. */
+/** Whether the row now names no holder, and that fences every remaining process of the target (I1). Tried only once. */
 function* fenceByEpoch(tx: TransactionRecord, e: DeployEvidence, replica: Replica): Steps<boolean> {
   const plan = planOf(e, replica.plan);
   const { activation } = replica.document;

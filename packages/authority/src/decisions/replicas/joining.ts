@@ -12,14 +12,17 @@ import { type Fallible, fail } from '../steps/steps.ts';
 /** Commands that end only once every replica has followed the first. */
 const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 
-/** The binding's number counts when a deployment finds it changed. Until then that of `idunn scale` stands. */
+/**
+ * The binding's replica count applies when a deployment finds that it has changed. Until then the count from `idunn
+ * scale` applies.
+ */
 function scaleUnder({ request }: TransactionRecord, e: DeployEvidence, { replicas = 1 }: Plan): ReplicaCount {
   const scale = scaleOf(e.target);
   if (request.kind !== 'up' || replicas === scale.bound) return scale;
   return { count: replicas, bound: replicas, highest: Math.max(scale.highest, replicas) };
 }
 
-/** Keeps a command going where the first replica's decision would end it, so that the others can follow. */
+/** Keeps a command running when the first replica's decision would end it, so that the other replicas can follow. */
 export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   if (next.kind !== 'persist' || !ROLLING.has(tx.request.kind) || isFurther(tx.target)) return next;
   const { state } = tx;
@@ -44,7 +47,7 @@ export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: 
   return { ...going, state: { ...next.state, outcome: result.outcome }, target };
 }
 
-/** Why the replicas that the target has, or will have, rule a plan out. */
+/** Why a plan is incompatible with the replicas that the target has or will have. */
 export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Refusal | null {
   const { highest } = scaleOf(e.target);
   const { admitted } = e.target;

@@ -13,8 +13,8 @@ import { bestEffort, repeat, retryForever, type Steps } from '../steps/steps.ts'
 type Scaling = StateOf<'scaling'>;
 
 /**
- * `scaling`: the further replicas take the first one's release, one at a time, and those beyond the wanted number end.
- * Each does so by a transaction of its own, whose record shows how far the command has come (I6).
+ * `scaling`: the further replicas switch to the first replica's release, one at a time, and surplus replicas stop. Each
+ * replica uses its own transaction, whose record shows the command's progress (I6).
  */
 export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps<Decision> {
   const first = e.target.admitted;
@@ -31,7 +31,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
     }
     const why = order.result?.refusal ?? null;
     if (why !== null) return stopAt(tx, e, state, one, why);
-    // Its old process is gone before the next replica begins, so one more than wanted runs at most.
+    // Wait for the old process to exit before the next replica begins, so that at most one extra process runs.
     if (!order.ended) return awaited(e, one);
   }
   if (furtherOf(e).some(({ replica, record, order }) => replica > count && record !== null && order === null)) {
@@ -47,7 +47,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
 
 const furtherOf = (e: DeployEvidence): readonly FurtherReplica[] => e.replicas ?? [];
 
-/** The new number is durable before any replica is touched, and not before a freeze lets it pass (I8). */
+/** Records the new replica count before any replica is touched, and only after the freeze check passes (I8). */
 function* recordCount(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps {
   const scale = scaleOf(e.target);
   if (tx.request.kind !== 'scale' || tx.request.replicas === scale.count) return;
@@ -62,7 +62,7 @@ function* noteChange({ request }: TransactionRecord, state: Scaling): Steps {
     yield persist({ ...state, outcome: request.kind === 'scale' ? 'done' : 'admitted' });
 }
 
-/** The same plan may have been deployed again since, for the sake of new secrets. */
+/** The admission time matters too, because the same plan may have been redeployed to pick up new secrets. */
 const follows = ({ record }: FurtherReplica, first: Admitted): boolean =>
   record?.admitted?.plan === first.plan &&
   record.admitted.release === first.release &&
@@ -93,18 +93,18 @@ function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica)
   });
 }
 
-/** Each leaves the route, drains, and is seen gone. They do so side by side. */
+/** Stops the surplus replicas concurrently. Each leaves the route, drains and is confirmed gone. */
 export function* endReplicasAbove(tx: TransactionRecord, e: DeployEvidence, count: number): Steps {
   const left = furtherOf(e).filter(({ replica, record }) => replica > count && record !== null);
   for (const one of left) if (one.order === null) yield yield* give(tx, e, one, { kind: 'remove' });
   if (left[0] !== undefined) yield awaited(e, left[0]);
   const scale = scaleOf(e.target);
-  // A target that goes down keeps its number for the next `up`.
+  // A target that goes down keeps its replica count for the next `up`.
   const highest = Math.max(count, scale.count);
   if (scale.highest > highest) yield persist(tx.state, { target: { scale: { ...scale, highest } } });
 }
 
-/** What has followed stays. The outcome says whether the replicas may now differ. */
+/** Replicas that have already switched stay as they are. The outcome shows whether the replicas may now differ. */
 function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: FurtherReplica, why: Refusal): Decision {
   const reason = `Replica ${one.replica} failed with ${why.code}: ${why.reason} ${whatRuns(e)}`;
   const back = tx.request.kind === 'scale' ? '' : `, or idunn rollback ${tx.target}`;
@@ -118,7 +118,7 @@ function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: F
   return conclude(state, state.all ? 'operator-required' : 'aborted', resultAbout(e.target.admitted, failed));
 }
 
-/** The replica at hand is cancelled too, unless it is past its fence. No further one begins. */
+/** Cancels the current replica's transaction too, unless it is past its fence. No further replica begins. */
 function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor: string): Steps<Decision> {
   for (const one of furtherOf(e)) {
     if (one.order === null || one.order.result !== null) continue;

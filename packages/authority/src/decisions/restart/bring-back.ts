@@ -28,7 +28,7 @@ import {
 } from './restart-steps.ts';
 import { awaitLaunchedSpare, mintOf, spareBeside, spareFor } from './spare.ts';
 
-/** Wait before the second attempt; each further one waits twice as long, up to the cap. */
+/** Delay before the second attempt. It doubles with each further attempt, up to the cap. */
 export const RESTART_BASE_MS = 5_000;
 export const RESTART_CAP_MS = 300_000;
 /** A run of this length resets the back-off. */
@@ -60,7 +60,7 @@ function* restart(
     return rest({ concerns: [{ code: 'admitted-process-lost', detail: lost }], wait: awaitMachine(silent) });
   }
   if (free === null || isSilent) yield* awaitBackOff(e, record, lost);
-  // An attempt that finds no agent is charged like any that fails.
+  // An attempt that finds no agent is charged like any failed attempt.
   if (isSilent) return saveRecord({ ...record, ...charge(record, e.now), anchor: e.now });
   if (cause === 'failed') yield* stopFailed(e, replica);
   yield* awaitLaunchedSpare(e, lost);
@@ -68,7 +68,9 @@ function* restart(
   return begin(e, replica, record, cause, free, yield* awaitSealedFiles(e, replica, record));
 }
 
-/** An altered release is not started (I2). Idunn checks it again for ever, and starts it once it is whole (I9). */
+/**
+ * An altered release is not started (I2). Idunn rechecks it indefinitely and starts it once it matches its seal (I9).
+ */
 function* awaitSealedFiles(
   e: ContinuityEvidence,
   replica: Replica,
@@ -92,7 +94,7 @@ const charge = ({ streak, charged }: ContinuityRecord, now: Moment): Pick<Contin
 export const restartDelayMs = (streak: number): number =>
   streak === 0 ? 0 : Math.min(RESTART_BASE_MS * 2 ** Math.min(streak - 1, 16), RESTART_CAP_MS);
 
-/** Six charged attempts within an hour open an incident. The restarts go on. */
+/** Six charged attempts within an hour open an incident. The restarts continue. */
 export function tooOften({ record, now, target }: ContinuityEvidence): {
   readonly concerns: readonly Concern[];
   readonly wakeAtMs: number | null;
@@ -124,7 +126,10 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   return { ...record, assessed: activation, anchor: null, ...(long ? { streak: 0, charged: [] } : {}) };
 }
 
-/** Names what ended a replica through no fault of its own: a restore or a reboot. Each excuses one attempt. */
+/**
+ * Identifies the outside event that stopped a replica: a restore or a reboot. Each such event allows one uncharged
+ * attempt.
+ */
 function excuseOf(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
   if (cause === 'rebooted') return admissionOf(e, replica);
   return isStoppedByRestore(e.target) ? `restore at ${e.target.restoredAt?.wallMs}` : null;
@@ -186,7 +191,7 @@ function heldMeanwhile(e: ContinuityEvidence): readonly Concern[] {
   return held === null ? [] : [{ code: 'lease-row-unexpected', detail: `The next restart will wait on ${held}` }];
 }
 
-/** Idunn stops a failed process and sees it gone before it starts another. */
+/** Idunn stops a failed process and confirms that it is gone before starting another. */
 function* stopFailed(e: ContinuityEvidence, { document: { activation }, handle }: Replica): RestartSteps {
   const effect = { kind: 'end-process', activation, handle, graceMs: e.plan.deadlines.stopMs } as const;
   const answered = yield* ask(e, effect);
@@ -197,8 +202,8 @@ function* stopFailed(e: ContinuityEvidence, { document: { activation }, handle }
 }
 
 /**
- * Idunn demotes the activation that the observer shows as current, but only one that Idunn issued. An unreachable
- * observer does not keep the target down. One that refuses defers the attempt.
+ * Idunn demotes the activation that the observer shows as current, but only if Idunn issued it. An unreachable observer
+ * does not keep the target down. A refusal from the observer defers the attempt.
  */
 function* demoteProjected(
   e: ContinuityEvidence,
@@ -264,7 +269,7 @@ function begin(
     anchor: null,
     deferral: null,
     spare: spareBeside(e, launch.id),
-    // The replaced activation counts too, because it stays current if the observer was away (I9).
+    // Include the replaced activation, because it stays current if the observer was unreachable (I9).
     issued: [...new Set([...record.issued, replica.document.activation, launch.id])].slice(-ISSUED_LIMIT),
     ...(free !== null ? { broughtBack: free } : charge(record, now)),
   };
@@ -274,7 +279,7 @@ function begin(
     begin: {
       transaction: { ...transaction, ...(warning !== undefined && { warnings: [warning] }) },
       activation: issuedBy(transaction, now, subject, launch.id),
-      // Nobody watches an automatic restart, so an incident tells of the files.
+      // An automatic restart runs unattended, so an incident reports the added files.
       target: { ...target, ...(hasAdded && warning !== undefined && { addedFiles: warning }) },
     },
   };
@@ -304,7 +309,7 @@ export function leadOn(e: ContinuityEvidence, replica: Replica): ContinuityDecis
   return { kind: 'persist', record: e.record, begin: { ...begun, activation: null } };
 }
 
-/** A new transaction of continuity, in the last of the phases `entered`, and the target that it takes. */
+/** Creates a continuity transaction in the last of the `entered` phases, and the change that locks its target. */
 function taking(
   { now, fresh, target }: ContinuityEvidence,
   cause: Cause,
@@ -335,7 +340,8 @@ function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   if (spare === null) return { step: 'issued', id: e.fresh.activation };
   const minted = answerTo(e, mintOf(replica, spare));
   const document: Activation | null = minted?.outcome.ok === true ? minted.outcome.value : null;
-  // What cannot overlap is launched only inside its handover, once every process of the last one was seen gone.
+  // A program that cannot overlap is launched only inside its handover, after every process of the last launch is
+  // confirmed gone.
   return document === null || standsAlone(e.plan)
     ? { step: 'issued', id: spare }
     : { step: 'minted', id: spare, document };

@@ -22,8 +22,8 @@ const amiss = (detail: string, wakeAtMs: number): Standing => ({
 });
 
 /**
- * Keeps the companions of a running replica running, for ever (I9). Returns what is amiss and when to look again, so
- * that one companion's back-off delays neither another nor the rest of continuity.
+ * Keeps the companions of a running replica running indefinitely (I9). Returns the problems and the time of the next
+ * check, so that one companion's back-off delays neither the others nor the rest of continuity.
  */
 export function* keepCompanions(e: ContinuityEvidence, replica: Replica): RestartSteps<Standing> {
   const { companions: planned = [] } = e.plan.launch;
@@ -61,10 +61,11 @@ function* keep(
       wakeAtMs: earliest([starting.wakeAtMs, unsteady.wakeAtMs]),
     };
   }
-  // A handover stopped it, and was given up.
+  // A handover stopped the companion and was then abandoned.
   if (run.asked === true) return yield* start(e, replica, name, run.run + 1);
   if (onExit === 'restart-target') {
-    // Not `failed`: the main process still serves, so the handover replaces it while the route holds.
+    // The cause is not `failed`: the main process still serves, so the handover replaces it while the router holds
+    // requests.
     return yield bringBack(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);
   }
   if (last === undefined || last.run < run.run) {
@@ -86,7 +87,7 @@ function* keep(
   return yield* start(e, replica, name, run.run + 1);
 }
 
-/** Asks for the run, and again after a pause while the readings do not show it running. */
+/** Requests the run, and retries after a pause until the readings show it running. */
 function* start(e: ContinuityEvidence, replica: Replica, name: string, run: number): RestartSteps<Standing> {
   const { document } = replica;
   const effect = { kind: 'start-companion', subject: deployableOf(replica), document, name, run, back: true } as const;
@@ -97,13 +98,16 @@ function* start(e: ContinuityEvidence, replica: Replica, name: string, run: numb
   return amiss(`process ${name} cannot be started: ${answered.outcome.refusal.reason}`, wakeAtMs);
 }
 
-/** The incident about repeated exits stays open between them, until a run has lasted. */
+/** Keeps the incident about repeated exits open between exits, until a run lasts long enough. */
 function flapping(e: ContinuityEvidence, last: CompanionEnd | undefined, runningMs: number): Standing {
   if (last === undefined || last.streak < 2 || runningMs >= COMPANION_LONG_RUN_MS) return WELL;
   return amiss(`${inARow(last)}; it runs again`, e.now.monotonicMs + COMPANION_LONG_RUN_MS - runningMs);
 }
 
-/** An activation on another machine outlives the daemon's boot, and times of an earlier one cannot be compared. */
+/**
+ * An activation on another machine survives a reboot of the daemon's machine. Times from an earlier boot cannot be
+ * compared.
+ */
 const endsOf = ({ record, now }: ContinuityEvidence, { document }: Replica): readonly CompanionEnd[] =>
   record.companions?.activation === document.activation
     ? record.companions.ends.filter(({ at }) => at.bootId === now.bootId)

@@ -35,21 +35,21 @@ const LOOK_AGAIN_MS = 1_000;
 const READ_AGAIN_MS = LOOK_AGAIN_MS / 2;
 
 /**
- * What continuity does next for one target. Pure. It restarts the replica on duty for ever (I9), rests while a
- * transaction owns the target, and never touches a healthy process.
+ * Decides continuity's next action for one target. Pure. It restarts the replica on duty indefinitely (I9), idles while
+ * a transaction owns the target, and never touches a healthy process.
  */
 export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   const e = { ...all, record: recordOfAdmission(all.record, all.target, all.now) };
   const replica = onDuty(e.target);
   if (replica === null || e.target.takenBy !== null || e.target.restart !== null) return rest();
-  // The engine takes it off the target.
+  // The engine takes a revoked build off the target.
   if (isRevoked(e, replica.build)) return rest();
-  // The cut has an incident of its own, which names the ways on.
+  // The cut has its own incident, which lists the ways to recover.
   if (!fitsCut(e.target.cut, e.plan)) return rest();
   if (isRelaunching(e.head, replica) || isTaking(e)) return rest();
   const silent = unheard(e);
   if (silent !== null) {
-    // Only a death that was reported before the silence is known (I10).
+    // Idunn knows of a death only if it was reported before the machine went silent (I10).
     const isDue = e.process.kind === 'absent' && silent.standing === 'silent';
     return isDue ? bringBack(e, replica, causeOf(e, replica)) : rest({ wait: awaitMachine(silent) });
   }
@@ -72,14 +72,14 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   }
 }
 
-/** Nothing starts without the claim (R1). That is an incident only where no region will ever bring the service back. */
+/** Nothing starts without the claim (R1). This is an incident only if no region will ever restart the service. */
 function restAway({ home, process }: ContinuityEvidence, { reason, remedy }: Refusal): Rest {
   const isLost = process.kind === 'absent' && (home === undefined || home.kind === 'unclaimed');
   const concerns = isLost ? ([{ code: 'admitted-process-lost', detail: `${reason} ${remedy}` }] as const) : [];
   return rest({ concerns, wait: { what: `the claim: ${reason}`, remedy } });
 }
 
-/** A newly admitted release starts without the back-off of the release before it. So does a restored state. */
+/** A newly admitted release or a restored state starts without the earlier back-off. */
 export function recordOfAdmission(record: ContinuityRecord, target: TargetRecord, now: Moment): ContinuityRecord {
   const { admitted, stranded, restoredAt } = target;
   const last = record.anchor ?? record.charged.at(-1);
@@ -88,7 +88,7 @@ export function recordOfAdmission(record: ContinuityRecord, target: TargetRecord
   return { ...record, streak: 0, charged: [], anchor: null, deferral: null };
 }
 
-/** The monotonic clock orders moments of one boot. Of two boots, only the present one is known to be later. */
+/** The monotonic clock orders moments within one boot. Across boots, only the current boot is known to be later. */
 function isBefore(a: Moment, b: Moment, now: Moment): boolean {
   if (a.bootId === b.bootId) return a.monotonicMs < b.monotonicMs;
   return b.bootId === now.bootId;
@@ -102,11 +102,11 @@ const isRelaunching = (head: TransactionRecord | null, { incarnation }: Replica)
   head.state.launch !== null &&
   head.state.subject?.incarnation === incarnation;
 
-/** A deployment is at work, and neither a freeze nor the stages of a rollout hold it. */
+/** True if a deployment is running and is neither frozen nor in the stages of a rollout. */
 const isGoingOn = (head: TransactionRecord | null): boolean =>
   head !== null && head.clock.frozenSince === null && !isInStages(head);
 
-/** A deployment that a restart gave way to, and that no freeze holds (I8). */
+/** True if a restart has yielded to the deployment, and the deployment is not frozen (I8). */
 const isTaking = ({ head, target }: ContinuityEvidence): boolean => isGoingOn(head) && head?.id === target.awaitedBy;
 
 function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
@@ -129,7 +129,7 @@ function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision
   return { ...decision, wakeAtMs: earliest([decision.wakeAtMs, e.now.monotonicMs + LOOK_AGAIN_MS]) };
 }
 
-/** Continuity admits a stranded replica only while it is healthy and no transaction is at work. */
+/** Continuity admits a stranded replica only while it is healthy and no transaction is running. */
 function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const decision = alive(e, replica);
   const isBusy = e.head !== null || e.target.draining.length > 0;
@@ -137,7 +137,7 @@ function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   return isWell && !isBusy && isVouched(e, replica) ? leadOn(e, replica) : decision;
 }
 
-/** The observer hears the replica as active and finds no disagreement, so its handover will not fail it. */
+/** True if the observer reports the replica as active with no disagreement, so its handover will not fail it. */
 const isVouched = ({ word }: ContinuityEvidence, { document }: Replica): boolean =>
   word.kind === 'seen' &&
   word.value.activation === document.activation &&
@@ -169,7 +169,7 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
 }
 
-/** For a running replica, continuity checks its lease, keeps the observer informed and keeps a spare. */
+/** For a running replica, continuity checks its lease, keeps the observer up to date and keeps a spare activation. */
 function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): RestartSteps<ContinuityDecision> {
   if (!isGoingOn(e.head) && e.plan.state !== null) yield* lookAt(e, 'rows');
   const heir = goneHolder(e, replica);
@@ -209,19 +209,25 @@ function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation 
   return [{ code: 'interpreter-changed', detail }];
 }
 
-/** The process runs on, but an operator's restart has found that its release could not start again (I2). */
+/** The process still runs, but an operator's restart found that its release could not start again (I2). */
 const altered = ({ target: { altered: found } }: ContinuityEvidence, { document }: Replica): readonly Concern[] =>
   found?.activation === document.activation
     ? [{ code: 'release-altered', detail: `It runs, but will not be restarted if it ends. ${found.detail}` }]
     : [];
 
-/** A dead launch of ours that holds the lease. The running replica can never write again and must be replaced (I9). */
+/**
+ * A dead launch of this target that holds the lease. The running replica can never write again and must be replaced
+ * (I9).
+ */
 function goneHolder({ rows, holder }: ContinuityEvidence, { document }: Replica): string | null {
   const named = agreedPosition(rows)?.activation ?? null;
   return named !== document.activation && holder.issued && holder.found.kind === 'absent' ? named : null;
 }
 
-/** The replica runs, but its lease row is unreadable or names another. Continuity only reports it (I1, I3, I10). */
+/**
+ * The replica runs, but its lease row is unreadable or names another activation. Continuity only reports this (I1, I3,
+ * I10).
+ */
 function leaseAmiss(e: ContinuityEvidence, { document, incarnation }: Replica): (Concern & { afterMs: number }) | null {
   if (e.plan.state === null || e.rows === NOT_READ) return null;
   if (e.rows.kind === 'unknown') {

@@ -1,18 +1,19 @@
 import type { Replica } from '../../records/replica.ts';
 import type { ContinuityEvidence } from './restart-steps.ts';
 
-/** The health that a running process reports. `degraded` counts as well. */
+/** The health that a running process reports. `degraded` counts as `well`. */
 export type ReplicaHealth =
   | { readonly kind: 'well'; readonly wakeAtMs: number | null }
   | { readonly kind: 'lapsed'; readonly detail: string; readonly wakeAtMs: number | null }
   | { readonly kind: 'failed'; readonly detail: string };
 
-/** The polling interval while Idunn cannot hear a program's attendant. */
+/** The polling interval while a program's attendant is unreachable. */
 const LISTEN_AGAIN_MS = 1_000;
 
 /**
- * Judges by the activation's newest presence, from its lease connection or from the observer (I5). A lapsed presence
- * counts as failed only after the binding's limit. Time in which Idunn did not listen is not silence (I10).
+ * Judges health by the activation's newest presence, from its lease connection or from the observer (I5). A lapsed
+ * presence counts as failed only after the binding's limit. Time during which Idunn was not listening does not count as
+ * silence (I10).
  */
 export function healthOf(e: ContinuityEvidence, replica: Replica): ReplicaHealth {
   const { activation } = replica.document;

@@ -13,7 +13,7 @@ import type { Steps } from '../steps/steps.ts';
 
 /** Everything that continuity knows about one target when it decides. */
 export interface ContinuityEvidence extends CommonEvidence {
-  /** Identifiers that nobody has used. */
+  /** Unused identifiers. */
   readonly fresh: { readonly activation: string; readonly transaction: string };
   readonly record: ContinuityRecord;
   /** The plan of the replica on duty. */
@@ -21,11 +21,14 @@ export interface ContinuityEvidence extends CommonEvidence {
   /** The deployment at the head of the queue. */
   readonly head: TransactionRecord | null;
   readonly process: Evidence<ObservedRuntime>;
-  /** Of the replica on duty; absent: not read. */
+  /** The companions of the replica on duty. Absent if they were not read. */
   readonly companions?: Evidence<readonly CompanionRun[]>;
   readonly presence: ActivationEvidence['presence'];
   readonly word: ActivationEvidence['word'];
-  /** Whether what is projected is a launch of this target; read only when it is none that the record names. */
+  /**
+   * Whether the observer's current activation is a launch of this target. Read only if the record does not name that
+   * activation.
+   */
   readonly projected: { readonly activation: string; readonly issued: boolean } | null;
   /** The monotonic span in which Idunn listened to the process. Silence outside it proves nothing. */
   readonly listened: { readonly sinceMs: number; readonly untilMs: number };
@@ -61,7 +64,7 @@ interface Look {
 export interface Rest extends Pick<Wait, 'wakeAtMs'> {
   readonly kind: 'rest';
   readonly concerns: readonly Concern[];
-  /** What the next attempt waits for; `null` while nothing is wrong. */
+  /** What the next attempt waits for. `null` while nothing is wrong. */
   readonly wait: Pick<Wait, 'what' | 'remedy'> | null;
   /** When the next attempt is due, in monotonic milliseconds. */
   readonly attemptAtMs: number | null;
@@ -81,7 +84,7 @@ export const rest = (more: Partial<Omit<Rest, 'kind'>> = {}): Rest => ({
 
 export const saveRecord = (record: ContinuityRecord): ContinuityDecision => ({ kind: 'persist', record, begin: null });
 
-/** Asks the engine for evidence that it has not read yet. A failed reading is not asked for again. */
+/** Asks the engine for evidence that it has not read yet. A failed read is not retried. */
 export function* lookAt(e: ContinuityEvidence, at: 'hold' | 'rows' | 'route'): RestartSteps {
   if (e[at] === NOT_READ) yield { kind: 'look', at };
 }

@@ -13,7 +13,9 @@ import { type Decision, earliest } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy } from '../steps/steps.ts';
 
-/** A restart ends early if an operator expires it or a deployment asks for the target; `null` if it goes on. */
+/**
+ * Ends a restart early if an operator expires it or a deployment asks for the target. Returns `null` if it continues.
+ */
 export function restartGivesWay(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, withdrawal } = tx;
   const { awaitedBy } = e.target;
@@ -33,8 +35,8 @@ const yielded = (to: string): Refusal =>
   refusal('restart-yielded', `It had not proven its route, and the deployment ${to} takes the target.`);
 
 /**
- * A restart that outlasts its phase opens an incident. Its process is the only running copy, so Idunn stops it only if
- * the binding sets a limit for silence.
+ * A restart that overruns its phase's deadline opens an incident. Its process is the only running copy, so Idunn stops
+ * it only if the binding sets a limit for silence.
  */
 export function flagOverdue(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   const { state } = tx;
@@ -64,7 +66,7 @@ function planIn({ state }: TransactionRecord, e: DeployEvidence): Plan | null {
   return 'subject' in state && state.subject !== null ? planOf(e, state.subject.plan) : null;
 }
 
-/** A move across several stores must be finished first, because no other transaction can finish half of it. */
+/** A move across several stores must be finished first, because no other transaction can finish a partial move. */
 function isTorn(e: DeployEvidence, handover: Handover): boolean {
   const { at } = progressOf(e, handover);
   return at === 'moving' || at === 'unreadable';

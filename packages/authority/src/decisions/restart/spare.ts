@@ -12,8 +12,9 @@ import { type ContinuityEvidence, lookAt, type RestartSteps, rest, saveRecord } 
 const PATIENCE_MS = 5_000;
 
 /**
- * Keeps one activation minted ahead, so that a restart needs only a record and a spawn. Idunn records the id before it
- * mints. It also records that a spare leaves before it retires it, because its release may be admitted again (I6).
+ * Keeps one activation minted in advance, so that a restart needs only a record and a spawn. Idunn records the id
+ * before it mints. It also marks a spare as leaving before it retires the spare, because the spare's release may be
+ * admitted again (I6).
  */
 export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartSteps {
   const { spare } = e.record;
@@ -36,27 +37,32 @@ export function spareFor(e: ContinuityEvidence, replica: Replica): string | null
 function fits(e: ContinuityEvidence, { incarnation, document }: Replica): boolean {
   const { spare } = e.record;
   if (spare === null || spare.leaving === true) return false;
-  // A spare falls back on the secrets that it was minted with, so they must not be older than those that run.
+  // A spare falls back on the secrets that it was minted with, so those must not be older than the running replica's.
   if (hasSecrets(e) && spare.beside !== document.activation) return false;
   return spare.incarnation === incarnation && spare.bootId === bootOf(e);
 }
 
 const hasSecrets = ({ plan }: ContinuityEvidence): boolean => plan.launch.secrets.length > 0;
 
-/** The rows show that nobody launched the spare. Unreadable rows, or rows that name a stranger, do not (I1, I10). */
+/**
+ * True if the rows show that the spare was never launched. Unreadable rows, or rows that name an unknown activation, do
+ * not show that (I1, I10).
+ */
 function isUntouched(e: ContinuityEvidence): boolean {
   const row = agreedPosition(e.rows);
   return e.plan.state === null || (row !== null && !namesSpare(e) && strangerHolds(e, row, false) === null);
 }
 
-/** The spare that remains after a restart. One that the rows name was launched already, and must leave. */
+/** The spare that remains after a restart. A spare that the rows name was already launched and must be retired. */
 export function spareBeside(e: ContinuityEvidence, launched: string): ContinuityRecord['spare'] {
   const { spare } = e.record;
   if (spare === null || spare.activation === launched) return null;
   return namesSpare(e) ? { ...spare, leaving: true } : spare;
 }
 
-/** Restored records may call the lease holder a spare. Nothing starts until that holder is seen gone (I1, I7). */
+/**
+ * Restored records may list the lease holder as a spare. Nothing starts until that holder is confirmed gone (I1, I7).
+ */
 export function* awaitLaunchedSpare(e: ContinuityEvidence, lost: string): RestartSteps {
   const { spare } = e.record;
   if (spare === null || e.plan.state === null) return;

@@ -18,7 +18,7 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   const { tx, e, subject } = at;
   const { admitted, stranded, awaitedBy } = e.target;
   if (policy.kind === 'absent' || (policy.kind === 'seen' && policy.value.rollout === undefined)) return;
-  // The same release with other secrets is no other build to judge.
+  // The same release with different secrets is not a new build, so there is nothing to judge.
   if (admitted === null || admitted.incarnation === subject.incarnation || awaitedBy === tx.id) return;
   if (stranded !== null || isRevoked(e, admitted.build) || incumbentState(at) === 'waits') {
     const entered = [{ phase: at.phase, note: 'no stages: there is no serving incumbent to compare with' }];
@@ -37,7 +37,7 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   yield { ...first(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value), ...checked.value };
 }
 
-/** Planning has asked the same, but the policy may have gained its stages since. */
+/** Planning already checked this, but the policy may have gained stages since. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
   const { tx, e, plan } = at;
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);
@@ -46,7 +46,10 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
 }
 
-/** The candidate drops a capability's schema, and dependents that need it are to follow only after its admission. */
+/**
+ * True if the candidate drops a capability's schema, and the dependents that need it will be deployed only after its
+ * admission.
+ */
 function leavesDependents({ tx, plan }: RolloutContext, incumbent: Plan): boolean {
   if (tx.request.kind !== 'up' || tx.request.movesWith === undefined) return false;
   const offers = ({ name, schema }: Plan['capabilities'][number]): boolean =>

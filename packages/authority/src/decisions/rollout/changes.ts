@@ -5,7 +5,7 @@ import { summaryOf } from './judge.ts';
 
 export type NewDecision = Omit<RolloutDecision, 'stage' | 'window' | 'at'>;
 
-/** Adds a decision about the window at hand, and ends that window. */
+/** Adds a decision about the current window and ends that window. */
 export function decided(record: RolloutRecord, said: NewDecision, at: Moment): RolloutRecord {
   const { stage, window } = record;
   const decisions = [
@@ -16,7 +16,7 @@ export function decided(record: RolloutRecord, said: NewDecision, at: Moment): R
   return { ...record, state, window: window + 1, decisions: decisions.slice(-DECISION_LIMIT) };
 }
 
-/** Observes this stage from its beginning. The stage after the last is the handover. */
+/** Starts observing the given stage from its beginning. The stage after the last one is the handover. */
 export function atStage(before: RolloutRecord, stage: number): RolloutRecord {
   const { pause: _pause, advance: _advance, ...record } = before;
   const share = record.rules.stages[stage - 1]?.share;
@@ -39,14 +39,14 @@ function countsOf(side: SideTally): SideCounts {
   return { ...summaryOf(side), good, clientErrors, serverErrors, failed, open, clients };
 }
 
-/** Where the rollout stands, in the words of a wait. They change with the record, never with the counts. */
+/** Describes the rollout's stage for a wait message. The text changes with the record, never with the counts. */
 export function stageNote({ stage, share, shareOf, rules }: RolloutRecord): string {
   if (shareOf === 'none') return 'a rollout without a share';
   const whole = shareOf === 'clients' && rules.by === 'request' ? 'requests' : shareOf;
   return `stage ${stage} of ${rules.stages.length}: ${share} % of ${whole}`;
 }
 
-/** The decision that led to the record's state. A window begins to drain without one. */
+/** The decision that led to the record's state. A window starts draining without a decision. */
 const newest = ({ decisions, state }: RolloutRecord): RolloutDecision | undefined =>
   state === 'draining' ? undefined : decisions.at(-1);
 

@@ -8,14 +8,14 @@ import type { Persist } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
 import { type Fallible, type Steps, together } from '../steps/steps.ts';
 
-/** What the steps of a rollout know. */
+/** Context for the steps of a rollout. */
 export interface RolloutContext extends CandidateContext {
   /** A migration's candidate is launched only inside its handover, so its rollout waits before the launch. */
   readonly phase: 'warming' | 'activation-issued';
   readonly checkCandidate?: () => Fallible;
 }
 
-/** What a move records of the checks that let it pass. */
+/** What a stage change records about the checks that it passed. */
 export type PassedChecks = Pick<Persist, 'freeze'>;
 
 /** Everything that must hold before a share is given or raised, and before the promotion. */
@@ -48,7 +48,10 @@ function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): S
   yield { ...lookAgain(at, 'the observer to call the candidate Ready'), remedy: `idunn logs ${at.tx.target}` };
 }
 
-/** Only the observer's word gives a candidate traffic (I4). One that waits for its grant cannot be Ready yet. */
+/**
+ * A candidate gets traffic only on the observer's report (I4). A candidate that still waits for its grant cannot be
+ * Ready yet.
+ */
 export function readiness({ e, launch }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
   const { word } = slotOf(e, launch.id);
   if (word.kind !== 'seen' || word.value.activation !== launch.id || word.value.present === null) return 'unknown';

@@ -3,54 +3,56 @@ import type { SideTally, Tally } from '../../ports/share-port.ts';
 
 export interface WindowVerdict {
   /**
-   * `open`: the window, or a counted request, has not ended. `too-few`: it has, and holds too little to tell.
-   * `unjudged`: only an operator can move the stage.
+   * `open`: the window or a counted request has not ended. `too-few`: the window has ended with too little data to
+   * judge. `unjudged`: only an operator can advance the stage.
    */
   readonly verdict: 'pass' | 'broken' | 'too-few' | 'open' | 'void' | 'unjudged';
   readonly because: string;
 }
 
 export interface SideSummary {
-  /** Those that fill `min_requests`. */
+  /** The requests that count towards `min_requests`. */
   readonly requests: number;
-  /** From 0 to 1; `null` without an answer that tells. */
+  /** From 0 to 1. `null` if no response counts towards it. */
   readonly success: number | null;
   readonly p95Ms: number | null;
 }
 
-/** Fewer bad answers break no rule. */
+/** The minimum number of bad responses that can break a rule. */
 const LEAST_BAD = 3;
-/** But they keep a window from passing if they are this much more of it than a rule allows. */
+/** Fewer bad responses still keep a window from passing if their fraction exceeds a rule's limit by this much. */
 const FORGIVEN_PART = 0.05;
 const LEAST_CLIENTS = 20;
-/** The incumbent's answers before a rule can be broken against them. */
+/** The minimum number of incumbent responses before a comparing rule can be broken. */
 const LEAST_COMPARED = 20;
-/** Standard errors that chance explains. A window is judged again and again, so two would be too few. */
+/** The number of standard errors attributed to chance. A window is judged repeatedly, so two would be too few. */
 const CHANCE = 3;
-/** A time lies at most so far below the bound of its bucket. */
+/** A latency is at most this factor below its bucket's upper bound. */
 const BUCKET_RATIO = 1.1;
 const JITTER_MS = 1;
 const ABOVE_P95 = 0.05;
 const ROUNDING = 1e-9;
 
-/** One rule: `bad` of `of` answers of the candidate, where the part `allowed` may be. */
+/**
+ * One rule's measurement: `bad` of the candidate's `of` responses were bad, and the fraction `allowed` is permitted.
+ */
 interface Measure {
   readonly bad: number;
   readonly of: number;
   readonly allowed: number;
-  /** Of a rule that compares: the bad part of the incumbent's answers, and their number. */
+  /** For a comparing rule: the fraction of the incumbent's responses that were bad, and their total. */
   readonly base?: { readonly part: number; readonly of: number };
-  /** A process is slow until its code is compiled and its caches are filled, so a window's start tells too little. */
+  /** A process is slow until its code is compiled and its caches are filled, so the start of a window is unreliable. */
   readonly warmsUp?: true;
-  /** Bad answers that keep a window from passing, and break no rule. */
+  /** Bad responses that keep a window from passing but break no rule. */
   readonly excused?: number;
   readonly says: string;
 }
 
 /**
- * What a window shows. Bad news counts at once; good news needs a window that is over, full and without an open request
- * (I14). `drained`: nothing is open, or the time for open requests has ended. `part`: how much of the window's time
- * the counts cover; all of it if left out.
+ * Judges a window. A broken rule counts immediately. A pass needs a window that has ended, has enough requests and has
+ * none open (I14). `drained`: no request is open, or the time for open requests has run out. `part`: the fraction of
+ * the window's time that the counts cover (default 1).
  */
 export function judge(
   rules: RolloutPolicy,
@@ -108,13 +110,13 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
     const says =
       `${refused(own)} of the candidate's ${answered(own)} requests got a 4xx or lost their client, ` +
       `and ${refused(other)} of the incumbent's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
-    // A scanner or a crawler stays on one side, whichever build that is.
+    // Excuse the busiest client: a scanner or crawler stays on one side, regardless of the build.
     const excused = own.clients < LEAST_CLIENTS ? 0 : (own.mostOfOneClient ?? 0);
     measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, excused, says });
   }
   const baseMs = p95Of(other);
   if (p95Ratio !== null && baseMs !== null) {
-    // Only what is surely slower counts: a bucket that lies wholly above the limit.
+    // Count only responses that are certainly slower: those in buckets entirely above the limit.
     const limitMs = Math.max(baseMs * p95Ratio, baseMs + JITTER_MS);
     const slow = sum(own.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
     const base = { part: ABOVE_P95, of: sum(other.firstByte) };
@@ -126,7 +128,7 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
 
 const exceeds = ({ bad, of, allowed }: Measure): boolean => bad >= LEAST_BAD && bad / of > allowed + ROUNDING;
 
-/** Samples of a good service differ too: a test of one proportion, or of two where the rule compares. */
+/** Samples of a healthy service vary too. Uses a one-proportion test, or a two-proportion test for a comparing rule. */
 function isBeyondChance({ bad, of, allowed, base }: Measure): boolean {
   if (base === undefined) return bad / of - allowed > CHANCE * Math.sqrt((allowed * (1 - allowed)) / of);
   if (base.of < LEAST_COMPARED) return false;
@@ -134,7 +136,10 @@ function isBeyondChance({ bad, of, allowed, base }: Measure): boolean {
   return bad / of - allowed > CHANCE * Math.sqrt(pooled * (1 - pooled) * (1 / of + 1 / base.of));
 }
 
-/** `success` leaves these out, so a candidate would pass that answers 404 to all, or nothing to anybody. */
+/**
+ * `success` ignores 4xx responses and clients that left. Without this check, a candidate that always returns 404 or
+ * never responds would pass.
+ */
 const isMostlyRefused = (own: SideTally, other: SideTally): boolean =>
   refused(own) >= LEAST_BAD && judged(own) / answered(own) < judged(other) / answered(other) / 2;
 

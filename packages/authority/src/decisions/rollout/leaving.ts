@@ -9,7 +9,10 @@ import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { SHARE_TERM_MS } from './window.ts';
 
-/** Stages may last for ever, and what they admitted would be stopped at once. So no `down` waits for them. */
+/**
+ * Cancels a rollout for a `down`. Stages may last indefinitely, and the build that they admitted would be stopped
+ * immediately.
+ */
 export function stagesGiveWay({ state }: TransactionRecord, e: DeployEvidence): Decision | null {
   const stop = e.rollout?.stop;
   if (stop === undefined) return null;
@@ -17,7 +20,7 @@ export function stagesGiveWay({ state }: TransactionRecord, e: DeployEvidence): 
   return decideBy(abort(e, state, why, 'cancelled'));
 }
 
-/** Puts the end of the share before every way out but the admission, with which the router ends it itself. */
+/** Ends the share before every outcome except admission. On admission the router ends the share itself. */
 export function outOfShare(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   return isShared(tx) ? decideBy(leave(tx, e, next)) : next;
 }
@@ -37,7 +40,7 @@ function* leave(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps
       yield* awaitRequests(tx, e, candidate);
     return next;
   }
-  // A share that stood on would send clients to the next launch on this port, before that one is proven (I3).
+  // A leftover share would send clients to the next launch on this port before that launch is verified (I3).
   const untilMs = tx.clock.startedAt.monotonicMs + SHARE_TERM_MS;
   if (!ends || isPast(e, untilMs)) return next;
   const what = `the router to end the share: ${answered.outcome.refusal.reason}`;

@@ -18,7 +18,7 @@ export const WINDOW_LIMIT = 24;
 
 interface Stage extends RolloutContext {
   readonly record: RolloutRecord;
-  /** Of the record's window; `null` before this engine has opened it. */
+  /** The last poll of the record's window. `null` before this engine has opened the window. */
   readonly poll: Poll | null;
 }
 
@@ -30,13 +30,13 @@ export function* passStages(at: RolloutContext): Fallible {
   if (record === null) return yield* beginRollout(at, rollout);
   const last = lastPoll(at.e.answers);
   const stage = { ...at, record, poll: last?.clock.window === record.window ? last : null };
-  // An operator's promotion rests on no evidence, so a new process takes nothing from it.
+  // An operator's promotion is not based on evidence, so a new process does not invalidate it.
   if (record.state === 'promoting' && record.decisions.at(-1)?.verdict === 'advanced') return;
-  // What was judged of another process says nothing of this one, even if that one was being promoted (I14).
+  // A verdict on another process does not apply to this one, even if the other was being promoted (I14).
   if (record.candidate.activation !== at.launch.id && record.shareOf !== 'none') {
     const next = after(stage, { verdict: 'void', because: 'the candidate was started anew' });
     const candidate = { ...record.candidate, activation: at.launch.id };
-    // No restart gives way to a rollout that is in its stages.
+    // A restart does not yield to a rollout that is in its stages.
     yield save(stage, { ...next, candidate }, { clock: 'restart', target: { awaitedBy: null } });
   }
   if (record.state !== 'promoting') yield* stay(stage);
@@ -58,7 +58,7 @@ function* stay(at: Stage): Fallible {
   if (record.shareOf === 'none') return yield (record.advance === undefined ? null : blocked) ?? restingIn(at);
   const held = blocked ?? (yield* awaitIncumbent(at));
   if (record.state === 'draining' && (held !== null || poll === null)) {
-    // Nothing is counted while it drains, so it never rests here.
+    // Nothing is counted while a window drains, so the rollout never waits in this state.
     yield again(at, 'void', held === null ? 'the window was lost with the daemon or the router' : held.what);
   }
   if (checked.done === true && held === null && record.state !== 'paused') yield* move(at, verdict, checked.value);
@@ -77,14 +77,14 @@ function verdictOn(at: Stage, poll: Poll): WindowVerdict | null {
   return judge(record.rules, tally, { over, part, drained: tally.candidate.open + tally.incumbent.open === 0 });
 }
 
-/** Bad news counts at once, whatever else is waited for. */
+/** Aborts as soon as a rule is broken, even if the rollout is waiting for something else. */
 function* giveUp(at: Stage, because: string): Steps {
   const why = refusal('rollout-broken', `In ${stageNote(at.record)}, ${because}.`);
   const aborting = yield* abort(at.e, at, why);
   yield { ...aborting, rollout: after(at, { verdict: 'broken', because }) };
 }
 
-/** An operator needs no evidence and no incumbent, and passes every other check. */
+/** An operator's advance needs no evidence and no incumbent, but must pass every other check. */
 function* followOperator(at: Stage, passed: PassedChecks): Steps {
   if (at.record.advance === undefined) return;
   const { to, by, operation } = at.record.advance;
@@ -102,7 +102,7 @@ function* awaitIncumbent(at: Stage): Steps<Wait | null> {
   return { ...lookAgain(at, 'the incumbent to run again'), remedy };
 }
 
-/** Acts on the window. Only a stage that rules judge moves by itself. */
+/** Acts on the window's verdict. Only a stage with pass rules advances automatically. */
 function* move(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): Steps {
   const { record, poll } = at;
   if (judged === null || poll === null || isByHand(record)) return;
@@ -114,7 +114,10 @@ function* move(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): S
   }
 }
 
-/** While a check fails, a candidate keeps the share that it has and gets none. One that is not Ready loses it. */
+/**
+ * While a check fails, a candidate keeps its current share but gets no new one. A candidate that is not Ready loses its
+ * share.
+ */
 function* withholdShare(at: Stage, blocked: Wait): Steps {
   const { tx, e, plan, record, launch } = at;
   const hasShare = lastPoll(e.answers)?.order.candidate.activation === launch.id;
@@ -122,7 +125,7 @@ function* withholdShare(at: Stage, blocked: Wait): Steps {
   const isLost = hasShare && ready === 'lapsed';
   if (isLost && plan.route !== null) yield act({ kind: 'share', route: plan.route.name, order: null });
   if (hasShare) return;
-  // A new launch has the usual time to become Ready, and an absent observer has an incident of its own.
+  // A new launch gets the usual time to become Ready. An unreachable observer has its own incident.
   const isDue = e.answers['share'] !== undefined || isPast(e, spanEndMs(tx, 'warming', plan));
   const isStalled = isDue && ready !== 'ready' && observerAway(e, launch.id) === null;
   yield { ...blocked, wakeAtMs: nextLookMs(e), ...(isStalled ? { incident: 'rollout-stalled' } : {}) };
@@ -140,7 +143,7 @@ function* keepShare(at: Stage, verdict: WindowVerdict | null, held: Wait | null)
   yield { ...waiting, wakeAtMs: dueMs };
 }
 
-/** In a long pause the counts begin anew from time to time, so that old good answers do not hide new bad ones. */
+/** During a long pause the counts are reset periodically, so that old good responses do not hide new bad ones. */
 function isFullInPause(record: RolloutRecord, { clock, tally }: Poll): boolean {
   if (record.state !== 'paused' || isByHand(record) || clock.elapsedMs < windowMs(record)) return false;
   return tally !== null && tally.candidate.begun >= 2 * record.rules.minRequests;
@@ -159,7 +162,7 @@ function restingIn({ tx, e, record }: Stage): Wait {
   return wait(`an operator, paused in ${stage}; ${pause.because}`, remedy, { wakeAtMs, incident });
 }
 
-/** The record after a decision about its window, which keeps what was counted. */
+/** The record after a decision about its window. The decision stores the window's counts. */
 function after({ e, record, poll }: Stage, said: NewDecision): RolloutRecord {
   const tally = poll?.tally ?? null;
   return decided(record, tally === null ? said : { ...said, counts: countsIn(tally) }, e.now);
@@ -172,7 +175,7 @@ function again(at: Stage, verdict: 'void' | 'too-few', because: string): Persist
   return save(at, paused(next, `${WINDOW_LIMIT} windows gave no verdict, the last because ${because}`, true));
 }
 
-/** The phase's deadline begins anew with the promotion. */
+/** Moves to a later stage. The promotion restarts the phase's deadline. */
 function forward(at: Stage, said: NewDecision, to: number, passed: PassedChecks): Persist {
   const next = atStage(after(at, said), to);
   return save(at, next, { ...passed, ...(next.state === 'promoting' ? { clock: 'restart' } : {}) });

@@ -9,7 +9,10 @@ interface Asked extends Pick<SteerRequest, 'all'> {
   readonly reason?: string | undefined;
 }
 
-/** The record after an operator's word. `advance` raises nothing, because the engine checks first. */
+/**
+ * The record after an operator's command. `advance` does not raise the share here, because the engine runs its checks
+ * first.
+ */
 export function steered(record: RolloutRecord, asked: Asked, now: Moment): Outcome<RolloutRecord> {
   const { verb, by, operation, reason } = asked;
   const { target, state, stage, shareOf, rules } = record;
@@ -25,7 +28,7 @@ export function steered(record: RolloutRecord, asked: Asked, now: Moment): Outco
       return ok({ ...record, advance: { to: Math.min(to, handover), by, operation } });
     }
     case 'pause': {
-      // A monitor may repeat its word. It also takes back an advance that still waits.
+      // A monitor may repeat its pause command. A pause also cancels a pending advance.
       if (state === 'paused' && record.advance === undefined) return ok(record);
       const word = said('paused');
       const { advance: _, ...rest } = record;

@@ -8,18 +8,18 @@ import type { EffectAnswer, EffectOf } from '../steps/effects.ts';
 export const SHARE_TERM_MS = 30_000;
 /** How often Idunn renews the share and reads the tally. It bounds how long a broken rule goes unseen. */
 const POLL_MS = 500;
-/** Most windows drain at once. The polls of one that does not slow down. */
+/** Most windows drain immediately. If one does not, the polling slows down. */
 const DRAINING_POLL_MS = 50;
 
 /**
- * The last poll of the router. Each poll carries the window's clock on from the one before. So a window lives in this
- * engine's memory alone, and a long one writes nothing.
+ * The last poll of the router. Each poll continues the window's clock from the previous poll. So a window exists only
+ * in this engine's memory, and a long window causes no writes.
  */
 export interface Poll {
   readonly order: ShareOrder;
   readonly clock: NonNullable<EffectOf<'share'>['clock']>;
   readonly answeredMs: number;
-  /** `null` if the router refused, and then `refused` says why. */
+  /** `null` if the router refused. `refused` then gives the reason. */
   readonly tally: Tally | null;
   readonly refused: string | null;
 }
@@ -34,7 +34,9 @@ export function lastPoll(answers: Readonly<Record<string, EffectAnswer>>): Poll 
 
 export const windowMs = ({ rules, stage }: RolloutRecord): number => rules.stages[stage - 1]?.windowMs ?? 0;
 
-/** Why the counts of this poll are no evidence about the two processes that run now (I14); `null` if they are. */
+/**
+ * Why this poll's counts are not evidence about the two processes that run now (I14). `null` if the counts are valid.
+ */
 export function whyVoid({ e }: CandidateContext, { order, clock, tally }: Poll): string | null {
   if (clock.incumbent !== (e.target.admitted?.document.activation ?? null)) return 'the incumbent was restarted';
   if (tally === null) return null;
@@ -54,7 +56,7 @@ export function nextPollMs(record: RolloutRecord, poll: Poll, isTicking: boolean
   return answeredMs + (isTicking && leftMs > 0 ? Math.min(leftMs, POLL_MS) : POLL_MS);
 }
 
-/** Renews the share and reads the tally. Without `before`, the window begins from zero under a new name. */
+/** Renews the share and reads the tally. Without `before`, the window starts from zero under a new name. */
 export function pollOf(
   { tx, e, subject, plan, launch }: CandidateContext,
   record: RolloutRecord,
@@ -74,7 +76,7 @@ export function pollOf(
     termMs: SHARE_TERM_MS,
   };
   const atMs = e.now.monotonicMs;
-  // The first poll of a window counts from its answer, because the share may not have stood before.
+  // A window's first poll counts from the router's reply, because the share may not have been in effect earlier.
   const fromMs = before === null ? atMs : before.clock.run === null ? before.answeredMs : before.clock.atMs;
   const clock = {
     window: record.window,

@@ -32,7 +32,7 @@ export function* beginSiteUp(
   return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), foreignMs: fetchMs, extra });
 }
 
-/** Ends the transaction only if link, directory, site file and route are all seen to be as the flip left them. */
+/** Ends the transaction only if the link, directory, site file and route are all confirmed unchanged since the flip. */
 function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip): Steps {
   if (e.target.takenBy !== null || flip.unfinished !== undefined || linked(e) !== flip.directory) return;
   const checked = yield* bestEffort(e, checkOf(tx, flip), CHECK);
@@ -42,7 +42,7 @@ function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip):
   yield conclude(tx.state, 'unchanged', { ...resultAbout(null, null), revision: flip.revision });
 }
 
-/** `idunn rollback`: proves a retained directory present and intact (F13), and enters `sealing` with it. */
+/** `idunn rollback`: verifies that a retained directory is present and intact (F13), and enters `sealing` with it. */
 export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
   const chosen = chooseFlip(e.target, to);
   if (!chosen.ok) return yield fail(chosen.refusal);

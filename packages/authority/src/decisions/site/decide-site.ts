@@ -17,8 +17,8 @@ import { plannedSite } from './site-steps.ts';
 const WITHDRAWAL = { what: 'the removal of the route and the link', untilMs: null };
 
 /**
- * The state machine of a static release: `sealing`, `flipping`, `complete`. A transaction comes here once its plan or
- * its target is known to be static. `null`: it is a service's, or its step is the same for both.
+ * The state machine of a static release: `sealing`, `flipping`, `complete`. A transaction gets here once its plan or
+ * its target is known to be static. Returns `null` for a service's transaction, or for a step that both kinds share.
  */
 export function decideSite(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, withdrawal } = tx;

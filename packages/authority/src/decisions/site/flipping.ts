@@ -19,14 +19,14 @@ import {
 import { describeLink, withFlip } from './flips.ts';
 import { CHECK, checkOf, linked, sitePlan } from './site-steps.ts';
 
-/** How long a flip is tried before it leaves the queue to the next command. */
+/** How long a flip is retried before it yields the queue to the next command. */
 export const FLIP_PATIENCE_MS = 120_000;
 /** The link is read again after a quarter of the time waited so far, within these bounds. */
 const LOOK_MS = { least: 50, most: 5_000 };
 
 type Flipping = StateOf<'flipping'>;
 
-/** `flipping`: the intent is durable. A failure aborts only while the link is seen to be as it was. */
+/** `flipping`: the intent is durable. A failure aborts only while the link is confirmed unchanged. */
 export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping): Fallible<Decision> {
   if (state.step === 'observed') return yield* complete(e, state);
   // After the rename the flip is recorded, and a revoked build is then taken off.
@@ -53,7 +53,7 @@ function* renameAndObserve(
   const renaming = { what: 'the site file to be copied and the link renamed', untilMs };
   const effect = { kind: 'flip-site', site } as const;
   if (state.step === 'intended' || !isNamed) {
-    // A crash loses the answer of the check, and the directory may have changed since.
+    // A crash loses the check's result, and the directory may have changed since.
     if (!isNamed) yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs });
     const { carried } = yield* (isUntouched(e, state) ? attempt : retryForever)(e, effect, renaming);
     if (state.step === 'intended' || carried !== state.carried) return persist({ ...state, step: 'renamed', carried });
@@ -62,14 +62,14 @@ function* renameAndObserve(
   const serving = { kind: 'serve-site', plan: site.plan } as const;
   const what = `the route to serve ${site.directory}`;
   const { served } = yield* retryForever(e, serving, { what, untilMs });
-  // The answer of the route proves a flip, and the link alone does not (F19).
+  // Only the route's response proves a flip. The link alone does not (F19).
   if (served !== null && served !== site.directory) {
     return repeat(e, serving, { what: `${what}: it answers from ${served}`, untilMs });
   }
   return persist({ ...state, step: 'observed' }, { target: flipped(tx, e, state) });
 }
 
-/** Idunn replaces only a link of its own, or nothing. */
+/** Idunn proceeds only if the link is its own or the path is free. */
 function* awaitOwnLink(tx: TransactionRecord, e: DeployEvidence, { site }: Flipping, untilMs: number): Steps {
   const link = e.site?.link ?? NOT_READ;
   if (link.kind === 'absent' || linked(e) !== null) return;
@@ -84,7 +84,7 @@ function* awaitOwnLink(tx: TransactionRecord, e: DeployEvidence, { site }: Flipp
   yield wait(what, `move ${path} away`, { untilMs, wakeAtMs, incident: 'site-link-unexpected' });
 }
 
-/** A flip to what the link named already leaves no trace in the link, so it never counts as untouched. */
+/** A flip to the link's current directory leaves no trace in the link, so it never counts as untouched. */
 const isUntouched = (e: DeployEvidence, { step, previous, site }: Flipping): boolean =>
   step === 'intended' &&
   previous !== site.directory &&
@@ -100,7 +100,10 @@ function whyGivenUp({ withdrawal, target }: TransactionRecord, { what, remedy }:
   });
 }
 
-/** The target's record with this flip as its newest. What it was as a service can no longer be rolled back to. */
+/**
+ * The target's record with this flip as its newest. Releases from its time as a service can no longer be rolled back
+ * to.
+ */
 function flipped(tx: TransactionRecord, e: DeployEvidence, state: Flipping, unfinished?: Refusal) {
   const { site, previous, carried } = state;
   const about = { previous, carried, transaction: tx.id, flippedAt: e.now };

@@ -4,16 +4,16 @@ import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, RETAINED_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
 
-/** The flips to keep once `flip` is the newest. Their order is that of the commits, never that of a clock. */
+/** The flips to keep once `flip` is the newest. They are in commit order, never in clock order. */
 export function withFlip(target: TargetRecord, flip: SiteFlip, plan: StaticPlan): readonly SiteFlip[] {
   const others = flipsOf(target).filter(({ directory }) => directory !== flip.directory);
   const finished = others.filter(({ unfinished }) => unfinished === undefined);
-  // A flip that was given up displaces nothing that served (F4).
+  // An abandoned flip never displaces a flip that served (F4).
   const limit = flip.unfinished === undefined ? Math.max(2, plan.retainReleases) : RETAINED_LIMIT;
   return [flip, ...finished].slice(0, Math.min(limit, RETAINED_LIMIT));
 }
 
-/** Where a rollback goes. `to` is the beginning of a directory's name, a build, a commit or a release. */
+/** Chooses the flip for a rollback. `to` is a prefix of a directory name, build, commit or release. */
 export function chooseFlip(target: TargetRecord, to: string | null): Outcome<SiteFlip> {
   const name = target.target;
   const remedy = `See idunn release list ${name}, or build a commit again: idunn up ${name} --ref COMMIT`;
@@ -40,7 +40,7 @@ const placeOf = (plan: StaticPlan): Readonly<Record<string, string>> => ({
   route: plan.route === null ? 'none' : `${plan.route.name} in ${routeDriverOf(plan.route)}`,
 });
 
-/** One rename cannot move a site to another link or route: the old one would go on serving. */
+/** One rename cannot move a site to another link or route, because the old one would keep serving. */
 export function whyMoved(served: StaticPlan, next: StaticPlan): Refusal | null {
   const [from, to] = [placeOf(served), placeOf(next)];
   const part = Object.keys(from).find((name) => from[name] !== to[name]);
@@ -50,7 +50,7 @@ export function whyMoved(served: StaticPlan, next: StaticPlan): Refusal | null {
   return refusal('site-moved', reason, { remedy });
 }
 
-/** "The release before" means nothing once somebody else has moved the link. */
+/** The previous release is undefined once something other than Idunn has moved the link. */
 export function whyLinkBarsRollback(target: TargetRecord, plan: StaticPlan, link: Evidence<SiteLink>): Refusal | null {
   const served = servedSite(target);
   if (served === null || served.unfinished !== undefined) return null;
@@ -59,7 +59,7 @@ export function whyLinkBarsRollback(target: TargetRecord, plan: StaticPlan, link
   return why === null ? null : refusal('site-link-unexpected', why, { remedy });
 }
 
-/** `null` if the link was seen to name the flip's directory. */
+/** Returns `null` if the link was seen to point to the flip's directory. */
 export function whyLinkDiffers({ directory }: SiteFlip, plan: StaticPlan, link: Evidence<SiteLink>): string | null {
   if (link.kind === 'unknown') return `${plan.site.currentLink} cannot be read: ${link.because}.`;
   const found = link.kind === 'seen' ? link.value : null;
@@ -67,7 +67,7 @@ export function whyLinkDiffers({ directory }: SiteFlip, plan: StaticPlan, link: 
   return `${describeLink(plan, found)}, but the newest flip was to ${directory}.`;
 }
 
-/** What stands at the link, in words; `null` is nothing. */
+/** Describes what is at the link's path. `null` means that nothing is there. */
 export function describeLink({ site }: StaticPlan, link: SiteLink | null): string {
   if (link === null) return `${site.currentLink} is missing`;
   return link.kind === 'release' ? `${site.currentLink} names ${link.id}` : `${site.currentLink} is ${link.what}`;

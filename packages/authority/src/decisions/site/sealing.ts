@@ -24,7 +24,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
     const asked = { plan: state.plan };
     const { fetchMs } = yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
     const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...asked }, long('the recipe’s steps and the seal'));
-    // It is retained, so that a second attempt needs no build.
+    // Retain the release, so that a second attempt needs no build.
     const changes = { foreignMs: fetchMs + stepsMs, target: { retained: [release.release] } };
     return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
   }
@@ -40,7 +40,10 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   return enter(intent, { freeze, note, target: { takenBy: tx.id }, ...(warnings && { warnings }) });
 }
 
-/** The directory that the link names before the intent, `null` without a link. Anything else there is not ours. */
+/**
+ * The directory that the link points to before the intent, or `null` without a link. Anything else at that path is not
+ * Idunn's.
+ */
 export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number | null): Fallible<string | null> {
   const link = e.site?.link ?? NOT_READ;
   if (link.kind === 'absent') return null;
@@ -51,7 +54,7 @@ export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number |
     );
   }
   const what = `${plan.site.currentLink}, which cannot be read: ${link.because}`;
-  // Only planning gets here late: `sealSite` checks its own deadline first.
+  // Only planning can get here past the deadline, because `sealSite` checks its own deadline first.
   if (isPast(e, untilMs)) {
     const remedy = `Let the daemon read ${plan.site.currentLink}, then repeat this command.`;
     yield fail(outOfPlanningTime(`Idunn waited in vain on ${what}.`, remedy));

@@ -10,28 +10,28 @@ export interface StateFacts {
   readonly root: string;
   /** `null`: the root is missing. */
   readonly sight: StateSight | null;
-  /** The driver reads markers. An agent of an earlier version does not. */
+  /** Whether the driver reads markers. An older agent does not. */
   readonly readsMarker: boolean;
-  /** Where the state was when the program that runs now was first seen on it. */
+  /** Where the state was stored when the running program was first seen using it. */
   readonly heldAt?: StateSight['places'] | undefined;
-  /** The owner that the claim must name where no id is known. A start leaves that to `judgeClaim`. */
+  /** The owner that the claim must name if no state id is known. A start leaves this check to `judgeClaim`. */
   readonly owner?: string | undefined;
 }
 
 type RootFacts = Omit<StateFacts, 'home' | 'heldAt'>;
 
-/** A first deployment that failed has served nobody, so its state may be thrown away. */
+/** A failed first deployment has served no client, so its state may be discarded. */
 export const hadState = (target: TargetRecord): boolean =>
   target.state !== undefined || (target.highestEpoch > 0 && lastServed(target) !== null);
 
-/** The region puts data in place under a new stamp, and that is not the known state yet. */
+/** True if the region has delivered data under a new stamp, and that data is not the known state yet. */
 export const isDelivered = ({ target, home }: Pick<StateFacts, 'target' | 'home'>): boolean =>
   awaitsDelivery(target, leastEpoch(home));
 
 export const awaitsDelivery = (target: TargetRecord, epoch: number): boolean =>
   onDuty(target) === null && epoch > Math.max(target.highestEpoch, firstEpochOf(target.state?.stamp ?? 0));
 
-/** Why the root does not hold the state that the target had; `null` if it does, or the target had none (I15). */
+/** Why the root does not hold the state that the target had. `null` if it does, or if the target had none (I15). */
 export function whyStateGone(facts: StateFacts): Refusal | null {
   const { target, root, sight, heldAt = {} } = facts;
   // A region's copies carry no marker. The region has checked what it delivered.
@@ -43,7 +43,7 @@ export function whyStateGone(facts: StateFacts): Refusal | null {
   return moved === undefined ? null : replaced(target.target, moved === '.' ? root : `${root}/${moved}`);
 }
 
-/** Like `whyStateGone`, whatever has become of the stores. */
+/** Like `whyStateGone`, but ignores the condition of the stores. */
 export function whyOtherState(facts: RootFacts): Refusal | null {
   const { target, root, sight } = facts;
   if (!hadState(target)) return null;
@@ -55,8 +55,9 @@ export function whyOtherState(facts: RootFacts): Refusal | null {
 }
 
 /**
- * What is written to the marker of a state that is in place; `null` if nothing. `watched` is the record, for the watch.
- * A start or a migration may replace a database, so a program counts as running only while nothing is at work.
+ * What to write to the marker of a state that is in place, or `null` for nothing. The state watch passes the record as
+ * `watched`. A start or a migration may replace a database, so a program counts as running only while no transaction is
+ * active.
  */
 export function markingOf({ isInUse, isOutdated }: StateSight, watched: TargetRecord | null): Marking | null {
   if (watched !== null && isInUse && onDuty(watched) === null) return 'stopped';
@@ -65,7 +66,10 @@ export function markingOf({ isInUse, isOutdated }: StateSight, watched: TargetRe
   return isOutdated ? 'update' : null;
 }
 
-/** What the root holds instead; `null` if it is the known state. Records without an id go by the owner claim. */
+/**
+ * Describes what the root holds instead of the known state, or `null` if it holds that state. Records without a state
+ * id use the owner claim.
+ */
 function whatElse({ target: { state }, readsMarker, owner }: RootFacts, sight: StateSight): string | null {
   if (state?.id === null) return null;
   if (state?.id !== undefined && readsMarker) {

@@ -32,11 +32,14 @@ export const asksForNewState = ({ request }: TransactionRecord): boolean =>
 export const isAboutToStart = ({ request, state }: TransactionRecord): boolean =>
   STARTING.has(request.kind) && BEFORE_HANDOVER.has(state.phase);
 
-/** A command ends at once when the state is gone. Everything else waits, because the engine refuses its effects. */
+/**
+ * A command fails immediately if the state is gone. Every other transaction waits, because the engine refuses its
+ * effects.
+ */
 export function withoutState(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const gone = e.state?.gone ?? null;
   if (gone === null || !isAboutToStart(tx)) return null;
-  // A move to another machine has a refusal of its own.
+  // A move to another machine has its own refusal.
   const isLeftToPlanning = tx.state.phase === 'planned' && (asksForNewState(tx) || e.boundTo !== undefined);
   return isLeftToPlanning ? null : giveUp(tx, e, gone);
 }
@@ -52,7 +55,10 @@ export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state
   yield persist(tx.state, { target: { state: { id, begun } }, warnings });
 }
 
-/** The flag takes effect before the build. The release on duty could then never start again on its own root. */
+/**
+ * `--new-state` takes effect before the build. With a changed root, the release on duty could never start again on its
+ * own root.
+ */
 function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
   const { target } = e.target;
   const duty = onDuty(e.target);
@@ -64,14 +70,14 @@ function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
   });
 }
 
-/** After a restore or a region has put data in place, that is the known state. */
+/** Records the data that a restore or a region has put in place as the known state. */
 export function* acceptState(e: DeployEvidence, { state }: Plan, untilMs: number | null = null): Steps<Known> {
   if (state === null || e.state === undefined) return {};
   const id = yield* retryForever(e, { kind: 'mark-state', state, marking: 'accept' }, { what: MARKER, untilMs });
   return id === e.target.state?.id ? {} : { state: { id } };
 }
 
-/** The first admission records which state it is, and each later one how far that has come. */
+/** The first admission records the state's id. Each later admission records the epoch that the state has reached. */
 export function knownAtAdmission({
   tx: { request },
   e: { target, state },
@@ -79,14 +85,16 @@ export function knownAtAdmission({
 }: HandoverContext): Known {
   const id = target.state?.id ?? state?.id ?? null;
   if (id === null) return {};
-  // Before its intent, a handover writes a claim above the row that it found. That of a stranded replica writes none.
+  // Before its intent, a handover writes a claim with an epoch above the row's. A stranded replica's handover writes no
+  // claim.
   const hasClaimed = origin !== null && !(request.kind === 'continuity' && request.cause === 'stranded');
   return { state: { ...target.state, id, ...(hasClaimed && { epoch: origin.epoch + 1 }) } };
 }
 
 /**
- * An unmodified program opens its stores some time after its grant. If the state went meanwhile, it may have made empty
- * ones, and would keep them when the disk is back. So it is ended, and launched again later.
+ * An unmodified program opens its stores some time after its grant. If the state disappeared meanwhile, the program may
+ * have created empty stores, and would keep using them after the disk returns. So Idunn stops it and relaunches it
+ * later.
  */
 export function* endIfStateWent({ e, plan, handover }: HandoverContext): Steps {
   const { launch } = handover.successor;

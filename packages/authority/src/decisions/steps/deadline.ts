@@ -8,14 +8,14 @@ import type { Handover } from '../../records/handover.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 
-/** The deadline of resolving and compiling a plan, which no plan can set. */
+/** The deadline for resolving and compiling a plan. No plan can set it. */
 export const PLAN_DEADLINE_MS = 120_000;
 /** The polling interval for a condition that no event announces. */
 export const LOOK_AGAIN_MS = 500;
 
 export const nextLookMs = (e: CommonEvidence): number => e.now.monotonicMs + LOOK_AGAIN_MS;
 
-/** The file of a target's binding, from the fleet's directory. */
+/** The path of a target's binding, relative to the fleet's directory. */
 export const bindingFile = (target: string): string => `bindings/${targetOf(target)}.toml`;
 
 /** Adds the setting whose time ran out, its value and its file to a refusal's remedy. */
@@ -47,7 +47,7 @@ export function overdueIn(why: Refusal, plan: Plan, phase: Phase): Refusal {
   return name === undefined ? why : overdue(why, plan, name);
 }
 
-/** A start script is seen to run only at its `exec`, so its own work gets the time that a program has to warm. */
+/** A start script is observed as running only at its `exec`, so its own work gets the program's warming time. */
 const scriptMs = ({ launch, deadlines }: Plan): number => (launch.becomes === undefined ? 0 : deadlines.warmingMs);
 
 const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)[]): number =>
@@ -55,9 +55,9 @@ const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)
 
 /** The phase's deadline in monotonic milliseconds; `null` if it has none or a freeze stops the clock (I8). */
 export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | null): number | null {
-  // A restart goes on for ever: its candidate is the only running copy of what was admitted (I9).
+  // A restart has no deadline, because its candidate is the only running copy of the admitted release (I9).
   if (tx.clock.frozenSince !== null || tx.request.kind === 'continuity') return null;
-  // A rollout may stay for days. After a reboot, the new launch of its candidate has the usual time.
+  // A rollout may last for days. After a reboot, the new launch of its candidate gets the usual deadline.
   if (isInStages(tx) && (phase === 'warming' || tx.migration !== undefined)) return null;
   return spanEndMs(tx, phase, plan);
 }
@@ -73,7 +73,8 @@ export function spanEndMs(tx: TransactionRecord, phase: Phase, plan: Plan | null
 
 /**
  * The deadline for the first presence of a launch inside a handover. Each launch gets the full warming time. A launch
- * of an earlier boot has none, because its process is gone. On another machine it may live, and gets that time again.
+ * from an earlier boot has no deadline, because its process is gone. On another machine the process may have survived,
+ * and gets the warming time again.
  */
 export function firstWordUntilMs(
   { clock }: TransactionRecord,

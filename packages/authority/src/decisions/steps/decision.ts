@@ -18,7 +18,7 @@ export interface Entered {
 
 type Content = 'plan' | 'incarnation' | 'activation' | 'takeover' | 'set-aside' | 'ready-proof';
 
-/** Content, proofs and consents that change with the step; never the records that the engine itself keeps. */
+/** Content, proofs and consents that are written with the step. Never the records that the engine maintains itself. */
 export type ExtraWrite =
   | { [K in Content]: { readonly kind: K; readonly id: string; readonly value: RecordOf<K> } }[Content]
   | { readonly kind: KindName; readonly id: string; readonly value: null };
@@ -32,9 +32,9 @@ export interface Persist {
   readonly migration?: Migration;
   readonly pause?: ExpectedPause;
   readonly stopsFirst?: true;
-  /** They are added to those of the transaction's result. */
+  /** Added to the warnings of the transaction's result. */
   readonly warnings?: readonly string[];
-  /** The rollout's next record, from which the transaction's `staging` follows. */
+  /** The rollout's next record. The transaction's `staging` is derived from it. */
   readonly rollout?: RolloutRecord;
   readonly staging?: 'skipped';
   /** `null` closes the target's cut. So does an admission. */
@@ -45,21 +45,23 @@ export interface Persist {
     readonly record: Digest | null;
     readonly admittedAt: Moment | null;
   };
-  /** `keep` unless said: a phase's clock runs on, stops for a freeze, goes on after it, or begins anew. */
+  /**
+   * Restarts the phase's clock, pauses it for a freeze, or resumes it afterwards. By default the clock keeps running.
+   */
   readonly clock?: 'restart' | 'freeze' | 'thaw';
   readonly foreignMs?: number;
   readonly result?: Pick<ResultRecord, 'outcome' | 'refusal' | 'incarnation' | 'revision'> &
     Partial<Pick<ResultRecord, 'writeGapMs' | 'requests'>>;
   /** Deletes the target's own record: the last write of a removal. */
   readonly forgets?: true;
-  /** Leaves the queue; `detach` goes on in the draining run. */
+  /** Removes the transaction from the queue. With `detach`, it continues in the draining run. */
   readonly leaves?: 'detach' | 'end';
 }
 
 export interface Act {
   readonly kind: 'act';
   readonly effect: Effect;
-  /** Effects that need not wait for it, nor it for them. */
+  /** Effects that may run concurrently with `effect`. */
   readonly beside?: readonly Effect[];
 }
 
@@ -68,11 +70,11 @@ export interface Wait {
   readonly kind: 'wait';
   readonly what: string;
   readonly remedy: string;
-  /** Monotonic milliseconds of the deadline, `null` when only the remedy ends it. */
+  /** The deadline in monotonic milliseconds. `null` if only the remedy ends the wait. */
   readonly untilMs: number | null;
-  /** Monotonic milliseconds of the next look; events look earlier. */
+  /** The time of the next check, in monotonic milliseconds. Events trigger earlier checks. */
   readonly wakeAtMs: number | null;
-  /** What a person should look at while this is waited for; it closes with the wait. */
+  /** The incident to keep open during this wait. */
   readonly incident?: IncidentCode;
 }
 

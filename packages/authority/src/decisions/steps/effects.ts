@@ -28,11 +28,11 @@ import type { Requester } from '../../records/requester.ts';
 
 /** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
 export interface Autopsy {
-  /** `null` where it is not known, or the process lives. */
+  /** `null` if the exit is unknown or the process still runs. */
   readonly exit: Exit | null;
   readonly log: readonly string[];
   readonly presence: Json;
-  /** The last reading of its probe; `null` where it speaks for itself. */
+  /** The last reading of its probe. `null` for a program that sends its own presence. */
   readonly reading: Json;
 }
 
@@ -46,18 +46,18 @@ export interface Confirmation {
   readonly rows: LeaseRows | null;
   readonly route: RouteState | null;
   readonly report: SwitchCounts | null;
-  /** About databases of a program that declares no state. */
+  /** Warnings about databases of a program that declares no state. */
   readonly warnings?: readonly string[];
 }
 
 /** What Idunn knows of a rollout's window when it polls the router. Times are monotonic milliseconds. */
 interface WindowClock {
-  /** The number that the rollout's record gives it. */
+  /** The window's number in the rollout's record. */
   readonly window: number;
   readonly incumbent: string | null;
-  /** The router's name for its counts; `null` before it has answered. */
+  /** The router's id for its counts. `null` before the router has replied. */
   readonly run: string | null;
-  /** The counts go on from here, also while `elapsedMs` stands still. */
+  /** When counting began. Counting continues even while `elapsedMs` is paused. */
   readonly begunMs: number;
   readonly atMs: number;
   readonly elapsedMs: number;
@@ -65,16 +65,17 @@ interface WindowClock {
 
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 
-/** A `MigrationGrant`, with digests in the place of documents. */
+/** A `MigrationGrant`, with digests instead of documents. */
 export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema'> {
   readonly subject: Deployable;
 }
 
-/** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
+/** Every effect that a decision may request, and its result. Each is safe to repeat. */
 export interface EffectShapes extends SiteEffectShapes {
   /**
-   * `running` is the admitted activation. `otherSecrets` says that its secrets have changed since its start. With
-   * `retained`, that plan is checked and answered, and none is compiled. `decideSite` takes a static plan first.
+   * `running` is the admitted activation. `otherSecrets` means that its secrets have changed since it started. With
+   * `retained`, that plan is checked and returned instead of compiling one. `decideSite` intercepts a static plan
+   * first.
    */
   plan: {
     asks: {
@@ -97,10 +98,10 @@ export interface EffectShapes extends SiteEffectShapes {
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
   'adopt-lease': { asks: { plan: Digest; epoch: number }; answers: LeaseRows };
-  /** Answers the id of the state that lies in the root. */
+  /** Returns the id of the state that is stored in the root. */
   'mark-state': { asks: { state: StateContract; marking: Marking }; answers: string | null };
   announce: { asks: { plan: Digest; release: Digest }; answers: { stamp: number } };
-  /** `ahead`: of a spare. */
+  /** `ahead`: the activation is a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: { asks: { subject: Deployable; document: Activation }; answers: WorkloadHandle };
   /** `back`: the release was admitted before. */
@@ -109,25 +110,25 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: CompanionRun;
   };
   'stop-companions': { asks: { activation: string; names: readonly string[]; graceMs: number }; answers: 'stopped' };
-  /** What the process is now; `null` when exactly this one is gone. */
+  /** Returns the process as it is now, or `null` if exactly this process is gone. */
   'observe-process': { asks: { handle: WorkloadHandle; release: Digest }; answers: ObservedRuntime | null };
   'publish-activation': { asks: { document: Activation; observed: ObservedRuntime }; answers: 'acknowledged' };
   'open-channel': { asks: { handle: WorkloadHandle }; answers: 'open' };
   'stage-route': { asks: { plan: Digest; members: readonly RouteMember[] }; answers: Staged };
-  /** `over`: the claim that was read, on which this one rests. */
+  /** `over`: the claim that was read and that this one replaces. */
   'write-claim': { asks: { plan: Digest; claim: OwnerClaim; over: OwnerClaim | null }; answers: 'written' };
-  /** `readers`: activations that run already and will be asked for it. */
+  /** `readers`: the running activations that will be asked to echo the nonce. */
   'write-nonce': { asks: { plan: Digest; nonce: string; readers: readonly string[] }; answers: 'written' };
-  /** Answers whether every store's nonce came back. */
+  /** Returns whether the nonce of every store was echoed. */
   echo: { asks: { plan: Digest; activation: string; nonce: string }; answers: boolean };
   'end-process': { asks: { activation: string; handle: WorkloadHandle | null; graceMs: number }; answers: StopAnswer };
   'hold-route': { asks: { route: string; termMs: number } & HoldOptions; answers: 'held' };
   /** Waits for the requests that are open now, at most `withinMs`. */
   'await-requests': { asks: { route: string; withinMs: number }; answers: { tookMs: number } };
-  /** Sets, renews or ends the candidate's share, and answers the tally. Only the next decision reads `clock`. */
+  /** Sets, renews or ends the candidate's share, and returns the tally. Only the next decision reads `clock`. */
   share: { asks: { route: string; order: ShareOrder | null; clock?: WindowClock }; answers: Tally | null };
   'release-route': { asks: { route: string }; answers: 'released' };
-  /** Requests that are open towards a member now; `null` when the proxy could not say. */
+  /** The number of open requests to a member. `null` if the proxy could not tell. */
   'in-flight': { asks: { route: string; incarnation: IncarnationKey }; answers: number | null };
   relinquish: {
     asks: { activation: string; requestId: string; epoch: number; termMs: number; withinMs: number };
@@ -144,7 +145,9 @@ export interface EffectShapes extends SiteEffectShapes {
     asks: { route: string; path: string | null; host?: string };
     answers: { incarnation: IncarnationKey | null; status: number | null; body: string | null };
   };
-  /** `heldWithinMs`: this engine did not begin the hold, so only the counts of so recent a hold are wanted. */
+  /**
+   * `heldWithinMs`: this engine did not begin the hold, so report counts only for a hold that began within this time.
+   */
   confirm: {
     asks: { plan: Digest; activation: string; heldWithinMs?: number; searches?: Digest };
     answers: Confirmation;
@@ -155,7 +158,7 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   demote: { asks: { incarnation: IncarnationKey; activation: string }; answers: 'acknowledged' };
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
-  /** `restore` is the id of the transaction. `undoes`: schemas from before migrations, accepted too. */
+  /** `restore` is the transaction's id. `undoes`: schemas from before migrations, which are also accepted. */
   'verify-backup': {
     asks: { restore: string; plan: Digest; file: string; undoes?: readonly string[]; restarts?: true };
     answers: VerifiedBackup;
@@ -171,12 +174,12 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };
   migrate: { asks: MigrationAsks; answers: MigrationEnd };
-  /** `null`: the grant was never spent. */
+  /** `null`: the grant was never used. */
   'revoke-migration': { asks: MigrationAsks; answers: MigrationEnd | null };
   retire: { asks: { activation: string }; answers: 'retired' };
-  /** Leaves the plan's route without members, and reads it back. */
+  /** Removes all members from the plan's route, and reads the route back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
-  /** Retires the activation that continuity minted ahead, if there is one. */
+  /** Retires the spare activation that continuity minted in advance, if there is one. */
   'retire-spare': { asks: object; answers: 'retired' };
   /** The freeze on the target, including that of the plan's steward. */
   'read-freeze': { asks: { plan: Digest | null }; answers: Evidence<Freeze> };
@@ -191,7 +194,7 @@ export type EffectOf<K extends EffectKind> = { readonly kind: K } & EffectShapes
 export type Effect = { [K in EffectKind]: EffectOf<K> }[EffectKind];
 export type EffectResult<K extends EffectKind> = EffectShapes[K]['answers'];
 
-/** The newest answer to one exact effect. A crash loses it. */
+/** The newest result of one exact effect. A crash loses it. */
 export interface EffectAnswer {
   readonly effect: Effect;
   readonly outcome: Outcome<unknown>;
@@ -221,7 +224,9 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
 /** Decisions do not wait for these effects, which can take minutes and can be aborted safely. */
 export const isLong = (kind: EffectKind): boolean => OVERTAKEN.has(kind);
 
-/** Names the exact effect, so that the answer to another activation or epoch is never taken for this one's (I5). */
+/**
+ * Identifies the exact effect, so that a result for another activation or epoch is never mistaken for this one's (I5).
+ */
 export function effectKey(effect: Effect): string {
   switch (effect.kind) {
     case 'plan':

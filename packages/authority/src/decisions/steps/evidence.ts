@@ -32,19 +32,19 @@ import {
 export interface ActivationEvidence {
   readonly found: Evidence<WorkloadHandle>;
   readonly process: Evidence<ObservedRuntime>;
-  /** Its signed word on the lease connection: for leases and health, never Ready. */
+  /** Its signed presence on the lease connection. Used for leases and health, never for Ready. */
   readonly presence: Evidence<{ readonly presence: Presence; readonly ageMs: number }>;
   /** What the observer signed about its incarnation. */
   readonly word: Evidence<Correlation>;
 }
 
-/** Marks of the handover at hand, in this process's memory only. */
+/** Marks of the current handover, kept only in this process's memory. */
 export interface Marks {
-  /** When each phase of the handover was first seen to hold, monotonic milliseconds. */
+  /** When each phase of the handover was first seen reached, in monotonic milliseconds. */
   readonly reached: Readonly<Record<string, number>>;
-  /** Activation to CLOCK_MONOTONIC of its first write, with the epoch that it signed. */
+  /** Maps each activation to the CLOCK_MONOTONIC time of its first write, with the epoch that it signed. */
   readonly firstWrites: Readonly<Record<string, { readonly epoch: number; readonly atMs: number }>>;
-  /** Activation to the Ready receipt that the observer last said it has. */
+  /** Maps each activation to the Ready receipt that the observer last reported. */
   readonly receipts: Readonly<Record<string, NonNullable<Correlation['ready']>>>;
 }
 
@@ -52,9 +52,9 @@ export interface Marks {
 export interface VerdictStatus {
   readonly incarnation: IncarnationKey;
   readonly activation: string;
-  /** Unknown until it is judged anew, whatever was said on an earlier link (I10). */
+  /** Unknown until the observer judges it again, regardless of any verdict on an earlier link (I10). */
   readonly verdict: Evidence<'agreed' | 'disagreed'>;
-  /** Until when a verdict that is unknown holds anything up, monotonic milliseconds. */
+  /** An unknown verdict blocks deployments until this time, in monotonic milliseconds. */
   readonly untilMs: number;
 }
 
@@ -66,71 +66,77 @@ export interface RolloutEvidence {
   readonly restartWaits: boolean;
   /** The best state among the further replicas. */
   readonly further?: ReplicaState | undefined;
-  /** A `down` or `remove` that is queued behind its stages. */
+  /** A `down` or `remove` that is queued behind the rollout's stages. */
   readonly stop?: Pick<TransactionRecord, 'id' | 'actor' | 'request'> | undefined;
 }
 
 export interface StateEvidence {
-  /** Of the state that was seen in its place; `null` if none was. */
+  /** The id of the state that was seen in the root. `null` if none was seen. */
   readonly id: string | null;
-  /** Why what was seen is not the state that the target had. */
+  /** Why the observed state is not the one that the target had. */
   readonly gone: Refusal | null;
 }
 
-/** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
+/**
+ * The evidence shared by transactions and the restart controller. Serializable, so that the simulator can replay a
+ * step.
+ */
 export interface CommonEvidence {
   readonly now: Moment;
-  /** What the target's workload driver and the route driver declare. Ask through `can`. */
+  /** The capabilities of the target's workload driver and of the route driver. Read them through `can`. */
   readonly capabilities?: DriverCapabilities;
   /** Absent where the target is on the daemon's own machine. */
   readonly machine?: MachineEvidence | undefined;
-  /** Read anew for each decision; absent where the engine has no region. */
+  /** Read again for each decision. Absent if the engine has no region. */
   readonly home?: HomeStanding | undefined;
-  /** Absent while no build is retired or revoked. Ask through `passPermit`. */
+  /** Absent while no build is retired or revoked. Read it through `passPermit`. */
   readonly barred?: BarredBuilds | undefined;
   readonly target: TargetRecord;
   readonly answers: Readonly<Record<string, EffectAnswer>>;
-  /** Keys of the effects that still run. */
+  /** Keys of the effects that are still running. */
   readonly running: readonly string[];
-  /** The stop that suspends restarts; read only for a restart. */
+  /** The hold, which suspends restarts. Read only for a restart. */
   readonly hold: Evidence<Freeze>;
   readonly rows: Evidence<LeaseRows>;
-  /** The process behind a row that names neither incumbent nor candidate. `issued`: this target once minted it. */
+  /**
+   * The process of a lease holder that is neither the incumbent nor the candidate. `issued`: this target minted its
+   * activation.
+   */
   readonly holder: { readonly issued: boolean; readonly found: Evidence<WorkloadHandle> };
   readonly route: Evidence<RouteState>;
 }
 
-/** Everything that the decision of a transaction knows. */
+/** All the evidence for a transaction's decision. */
 export interface DeployEvidence extends CommonEvidence {
-  /** Identifiers that nobody has used; a decision that persists one makes it real. */
+  /** Unused identifiers. An identifier is used up only when a decision persists it. */
   readonly fresh: { readonly activation: string; readonly nonce: string; readonly request: string };
   readonly plans: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, { readonly expected: Expected; readonly release: SealedRelease }>>;
   readonly marks: Marks;
   readonly slots: Readonly<Record<string, ActivationEvidence>>;
   readonly freeze: Evidence<Freeze>;
-  /** The observer's target admitted and its link not known to be down. */
+  /** Seen if the observer's target is admitted and its link is not known to be down. */
   readonly observer: Evidence<'up'>;
   /** The fleet's admitted incarnations that the observer has not judged since its link came up. */
   readonly standing: readonly VerdictStatus[];
   readonly claim: Evidence<OwnerClaim>;
   readonly consent: TakeoverRecord | null;
-  /** The last look at the state root of the plan at hand; absent without a state. */
+  /** The last reading of the current plan's state root. Absent for a target without state. */
   readonly state?: StateEvidence;
   /** Read in `scaling` and `stopping`, where the target may have further replicas. */
   readonly replicas?: readonly FurtherReplica[];
   readonly site?: SiteEvidence;
-  /** Absent where the transaction can have no stages now. */
+  /** Absent if the transaction cannot be in rollout stages now. */
   readonly rollout?: RolloutEvidence;
-  /** Absent where no rule of trust concerns the transaction's build. Ask through `passPermit`. */
+  /** Absent if no trust rule applies to the transaction's build. Read it through `passPermit`. */
   readonly trust?: TrustEvidence;
-  /** Idunn is taking a revoked or lapsed build off the target, beside this transaction. */
+  /** Idunn is taking a revoked or lapsed build off the target, concurrently with this transaction. */
   readonly isTakingOff?: true;
-  /** The target's other launches that may run; read before a launch that cannot overlap. */
+  /** The target's other launches that may be running. Read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
-  /** Absent where the phase asks nothing of other targets. */
+  /** Absent if the phase needs nothing from other targets. */
   readonly graph?: GraphEvidence;
-  /** While a deployment plans: the machine of the binding, where that or the plan's is not the record's. */
+  /** Set during planning to the binding's machine, if that or the plan's machine differs from the record's. */
   readonly boundTo?: string | undefined;
 }
 
@@ -159,7 +165,7 @@ export type AnswerOf<K extends EffectKind> = Omit<EffectAnswer, 'outcome'> & {
   readonly outcome: Outcome<EffectResult<K>>;
 };
 
-/** The answer to exactly this effect, if this engine process has one. */
+/** The result of exactly this effect, if this engine process has one. */
 export const answerTo = <K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>): AnswerOf<K> | undefined =>
   e.answers[effectKey(effect as Effect)] as AnswerOf<K> | undefined;
 

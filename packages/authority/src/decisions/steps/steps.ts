@@ -10,7 +10,7 @@ import { type AnswerOf, answerTo, type CommonEvidence, isRunning } from './evide
  */
 export type Steps<T = void, D = Decision> = Generator<D, T, never>;
 
-/** A step cannot succeed. The phase that runs the step chooses the way back. */
+/** A step cannot succeed. The phase that runs the step chooses how to recover. */
 export interface StepFailure {
   readonly kind: 'failure';
   readonly why: Refusal;
@@ -23,23 +23,23 @@ export const fail = (why: Refusal): StepFailure => ({ kind: 'failure', why });
 /** The decision of the first step that is not done, or the result if all are. */
 export const decideBy = <T, D>(steps: Steps<T, D>): T | D => steps.next().value;
 
-/** Fails if a check found a reason to. */
+/** Fails if a check returned a refusal. */
 export function* failOn(why: Refusal | null): Fallible {
   if (why !== null) yield fail(why);
 }
 
-/** Wait before the same effect is tried again: doubling from 20 ms, at most 2 s. */
+/** Delay before an effect is retried: doubling from 20 ms, at most 2 s. */
 export const retryDelayMs = (attempts: number): number => Math.min(20 * 2 ** Math.min(attempts - 1, 10), 2_000);
 
 /** When an effect may be tried again, in monotonic milliseconds. */
 export const retryAtMs = ({ atMs, attempts }: EffectAnswer): number => atMs + retryDelayMs(attempts);
 
-/** The answer to an effect, which is carried out first if it has none. */
+/** Returns an effect's result. Runs the effect first if it has no result yet. */
 export function* ask<K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>): Steps<AnswerOf<K>, Act> {
   return answerTo<K>(e, effect) ?? (yield act(effect as Effect));
 }
 
-/** Pauses until `wakeAtMs`, then carries the effect out again. */
+/** Pauses until `wakeAtMs`, then runs the effect again. */
 export const retryAfter = <P extends Pick<Wait, 'wakeAtMs'>>(e: CommonEvidence, effect: Effect, pause: P): Act | P =>
   pause.wakeAtMs !== null && e.now.monotonicMs >= pause.wakeAtMs ? act(effect) : pause;
 
@@ -53,7 +53,7 @@ export interface RetryOptions {
   readonly failFast?: boolean;
 }
 
-/** Carries an effect out again after its back-off. */
+/** Runs an effect again after its back-off. */
 export function repeat<K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>, options: RetryOptions): Decision {
   const { what, remedy = 'idunn doctor', untilMs } = options;
   const last = answerTo(e, effect);
@@ -82,7 +82,7 @@ export function* outcomeOf<K extends EffectKind>(
   return isFinal ? outcome : yield repeat(e, effect, afterRefusal(options, outcome.refusal));
 }
 
-/** A final refusal fails the step. */
+/** Like `outcomeOf`, but a final refusal fails the step. */
 export function* attempt<K extends EffectKind>(
   e: CommonEvidence,
   effect: EffectOf<K>,
@@ -117,7 +117,9 @@ export function* bestEffort<K extends EffectKind>(
   return outcome.ok ? outcome.value : null;
 }
 
-/** Runs independent steps side by side and returns their results. A failure or a write goes before any effect. */
+/**
+ * Runs independent steps concurrently and returns their results. A failure or a write takes priority over any effect.
+ */
 export function* together<const T extends readonly unknown[]>(
   all: { readonly [I in keyof T]: Fallible<T[I]> },
 ): Fallible<T> {
