@@ -25,7 +25,7 @@ const LOG_LIMIT_BYTES = 2 * 1_048_576;
 class Trial {
   readonly load: Load;
   readonly home: CopyingMachine;
-  readonly counts = { guardKills: 0, daemonEnds: 0, uploadFaults: 0, comparisons: 0, pagesCompared: 0, restores: 0 };
+  readonly counts = { readerKills: 0, daemonEnds: 0, uploadFaults: 0, comparisons: 0, pagesCompared: 0, restores: 0 };
   readonly wrong = { pages: 0, rows: 0 };
   readonly fulls = new Set<string>();
   readonly lagsMs: number[] = [];
@@ -57,12 +57,12 @@ class Trial {
     await this.home.copied();
   }
 
-  /** A full copy would mend an earlier fault, so the guard dies only in some rounds, and at their beginning. */
+  /** A full copy would mend an earlier fault, so the WAL reader dies only in some rounds, and at their beginning. */
   async round(number: number, forMs: number): Promise<void> {
     const { home, load, counts } = this;
     const faults = async (): Promise<void> => {
       await pause(randomInt(forMs / 4));
-      if (number % 3 === 1 && (await home.killGuard())) counts.guardKills += 1;
+      if (number % 3 === 1 && (await home.killWalReader())) counts.readerKills += 1;
       await pause(randomInt(forMs / 4));
       if (number % 2 === 0) {
         await home.restart(() => pause(randomInt(forMs / 2)));
@@ -123,7 +123,10 @@ class Trial {
     return [
       claim('enough was written', load.acknowledged.length >= 200 * times && load.logs.size >= 3 * times),
       claim('the program checkpointed and vacuumed', checkpoint >= times && vacuum >= times),
-      claim('writers, guard and daemon died', Math.min(writerKills / 4, counts.guardKills, counts.daemonEnds) >= times),
+      claim(
+        'writers, WAL reader and daemon died',
+        Math.min(writerKills / 4, counts.readerKills, counts.daemonEnds) >= times,
+      ),
     ];
   }
 
@@ -180,7 +183,7 @@ export const proof: Proof = {
         claims: [
           claim('every restored database equals its source page by page', wrong.pages === 0),
           claim('no copy lacks a row that was acknowledged before the time it names', wrong.rows === 0),
-          claim('only the death of the guard costs a full copy', fulls.size <= 1 + counts.guardKills),
+          claim('only the death of the WAL reader costs a full copy', fulls.size <= 1 + counts.readerKills),
           claim('Idunn raised no alarm', trial.home.alarms.length === 0),
           ...trial.enough(times),
         ],

@@ -11,7 +11,7 @@ export const PROGRAMS = [
   'drivers/state/backup/archiver',
   'drivers/build/bubblewrap/egress/forwarder',
   'drivers/state/copy/copier',
-  'drivers/replication/database-copies/guard/main',
+  'drivers/replication/database-copies/wal-reader/main',
   'drivers/replication/database-copies/inspector',
   'drivers/runtime/nomad/starter',
   'drivers/runtime/process/exec/keeper',

@@ -45,7 +45,7 @@ export interface LatestPresence {
 export class Attendant {
   readonly #options: AttendantOptions;
   readonly #probers = new Map<string, Prober>();
-  readonly #book: AttendedFile;
+  readonly #file: AttendedFile;
   readonly #coalescer: Coalescer;
   readonly #turnstiles = { connection: new Turnstile(LIMITS.connections), command: new Turnstile(LIMITS.commands) };
   readonly #listeners = new Set<(heard: LatestPresence) => void>();
@@ -56,7 +56,7 @@ export class Attendant {
     this.#options = options;
     this.#coalescer = new Coalescer(options.machine);
     const { fleet, bootId, stateFile } = options;
-    this.#book = new AttendedFile(stateFile, { fleet, bootId }, () =>
+    this.#file = new AttendedFile(stateFile, { fleet, bootId }, () =>
       [...this.#probers.values()].map(({ record }) => record),
     );
   }
@@ -64,7 +64,7 @@ export class Attendant {
   /** Takes up what an earlier attendant of this boot attended. */
   static async open(options: AttendantOptions): Promise<Outcome<Attendant>> {
     const attendant = new Attendant(options);
-    const records = await attendant.#book.read();
+    const records = await attendant.#file.read();
     if (!records.ok) return records;
     const living = records.value.filter(({ pid, startTime }) => lives(pid, startTime) !== 'no');
     // Spread in time: a thousand probes at once would be a load that nobody asked for.
@@ -90,7 +90,7 @@ export class Attendant {
     this.#drop(ask.activation);
     const taken = this.#take({ ...ask, epoch: null, verdict: 'unproven' }, 0);
     if (!taken.ok) return taken;
-    const kept = await this.#book.keep();
+    const kept = await this.#file.keep();
     if (kept.ok) return ok({ presence: this.#newest(ask.activation) });
     this.#drop(ask.activation);
     return kept;
@@ -110,7 +110,7 @@ export class Attendant {
     if (prober.grant(epoch) === 'outdated') {
       return refused(refusal('attended-epoch-outdated', `Epoch ${epoch} is lower than ${activation} holds already.`));
     }
-    const kept = await this.#book.keep();
+    const kept = await this.#file.keep();
     return kept.ok ? ok('granted') : kept;
   }
 
@@ -208,7 +208,7 @@ export class Attendant {
   }
 
   async #keep(): Promise<void> {
-    const kept = await this.#book.keep();
+    const kept = await this.#file.keep();
     if (!kept.ok) this.#options.log(kept.refusal.reason);
   }
 

@@ -1,6 +1,6 @@
 import { type Outcome, ok, readPlainFile, refusal, refused, replaceFile } from '@idunn/kernel';
 import { messageOf } from '@idunn/workload/attending';
-import { type AttendedRecord, bookSchema } from './model/record.ts';
+import { type AttendedRecord, attendedFileSchema } from './model/record.ts';
 
 /** Largest file that is read: 10,000 programs with room to spare. */
 const BOOK_LIMIT_BYTES = 67_108_864;
@@ -32,9 +32,9 @@ export class AttendedFile {
     try {
       const bytes = await readPlainFile(this.#path, { limitBytes: BOOK_LIMIT_BYTES });
       if (bytes === null) return ok([]);
-      const book = bookSchema.parse(JSON.parse(bytes.toString('utf8')));
-      if (book.fleet !== this.#head.fleet) return this.#unreadable(`it belongs to fleet ${book.fleet}`);
-      return ok(book.bootId === this.#head.bootId ? book.attended : []);
+      const content = attendedFileSchema.parse(JSON.parse(bytes.toString('utf8')));
+      if (content.fleet !== this.#head.fleet) return this.#unreadable(`it belongs to fleet ${content.fleet}`);
+      return ok(content.bootId === this.#head.bootId ? content.attended : []);
     } catch (error) {
       return this.#unreadable(messageOf(error));
     }
@@ -56,9 +56,9 @@ export class AttendedFile {
   }
 
   async #write(): Promise<Outcome<'kept'>> {
-    const book = { schema: 'idunn.attended/v1', ...this.#head, attended: this.#render() };
+    const content = { schema: 'idunn.attended/v1', ...this.#head, attended: this.#render() };
     // Activations end with the boot: what would survive it is worth nothing.
-    const written = await replaceFile(this.#path, `${JSON.stringify(book)}\n`, 'process');
+    const written = await replaceFile(this.#path, `${JSON.stringify(content)}\n`, 'process');
     if (written.kind !== 'failed') return ok('kept');
     return refused(refusal('attendant-file-not-written', `${this.#path} cannot be written: ${written.because}.`));
   }

@@ -8,7 +8,7 @@ import { admitBindings } from './fleet/admit-bindings.ts';
 /** The API handlers for release authorizations, backed by the authorization store and the current bindings. */
 export function authorizationParts(
   context: DaemonContext,
-  book: AuthorizationStore,
+  authorizationStore: AuthorizationStore,
 ): Pick<ApiParts, 'authorizations' | 'authorize' | 'authorization'> {
   const bindingOf = async (target: string): Promise<Outcome<BindingDocument>> => {
     const reading = await admitBindings(context, target);
@@ -24,7 +24,9 @@ export function authorizationParts(
       if (!bound.ok) return bound;
       const { source } = bound.value.binding;
       const asked = source.selection === 'signed-authorization';
-      const current = asked ? await book.current(bound.value.binding) : notAsked(target, source.selection);
+      const current = asked
+        ? await authorizationStore.current(bound.value.binding)
+        : notAsked(target, source.selection);
       const answer: Authorizations = {
         schema: 'idunn.authorizations/v1',
         fleet: context.fleet.last.fleet.id,
@@ -32,19 +34,19 @@ export function authorizationParts(
         authorizers: authorizersOf(bound.value),
         current: current.ok ? current.value.frozen.digest : null,
         refusal: current.ok ? null : current.refusal,
-        authorizations: (await book.list(target)).map(answerOf),
+        authorizations: (await authorizationStore.list(target)).map(answerOf),
       };
       return ok(answer);
     },
     async authorize(target, envelope, requester) {
       const bound = await bindingOf(target);
       if (!bound.ok) return bound;
-      const accepted = await book.accept(bound.value.binding, envelope, requester);
+      const accepted = await authorizationStore.accept(bound.value.binding, envelope, requester);
       return accepted.ok ? ok(answerOf(accepted.value)) : accepted;
     },
     async authorization(digest) {
       for (const target of context.fleet.last.targets) {
-        const found = (await book.list(target)).find((one) => one.digest === digest);
+        const found = (await authorizationStore.list(target)).find((one) => one.digest === digest);
         if (found !== undefined) return answerOf(found);
       }
       return null;

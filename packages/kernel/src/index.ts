@@ -85,7 +85,7 @@ export { type RecordCodec, type RecordKind, recordCodec } from './store/kinds.ts
 export { STORE_FORMAT } from './store/limits.ts';
 export {
   type Batch,
-  type BatchGuards,
+  type BatchConditions,
   type CommitResult,
   type HistoryDraft,
   type HistoryEntry,
@@ -131,5 +131,6 @@ export {
 // Aliases for the names that were released.
 
 export { isPrivateAddress } from './private-address.ts';
+export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
 export { pause, unless, within } from './waiting.ts';

@@ -113,8 +113,8 @@ export class Operators {
       if (seen === undefined) return this.#look(engine, order.target, index);
       if (this.#time.nowMs < seen.atMs + order.thinksMs) return;
     }
-    const guard = seen && { expect: seen.expect };
-    const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local', ...guard };
+    const conditions = seen && { expect: seen.expect };
+    const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local', ...conditions };
     if (order.kind === 'cancel' || order.kind === 'expire') {
       const view = await engine.target(order.target);
       const transaction = this.#orderedAbout.get(index) ?? view?.transaction?.id ?? 'none';

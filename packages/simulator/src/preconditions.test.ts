@@ -92,7 +92,7 @@ test('a cancel and a batch keep their preconditions', async () => {
   assert.equal(await codeOf({ ...cancel, expect: await look() }), 'accepted');
   const entries = [{ target: 'app', request: { kind: 'up', ref: UP.ref }, after: [], neededBy: [] }] as const;
   const batch = async (expect: Preconditions): Promise<string> => {
-    const asking = { ...BY, operationId: 'op-3', request: null, guarded: { target: 'app', expect } };
+    const asking = { ...BY, operationId: 'op-3', request: null, conditional: { target: 'app', expect } };
     const order = { title: 'up app', parallel: 1, reused: [], entries };
     const answer = await simulation.ask((engine) => engine.batches.submit(asking, order));
     return answer.ok ? 'accepted' : answer.refusal.code;

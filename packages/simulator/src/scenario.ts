@@ -196,9 +196,9 @@ const ordersOf = (roll: Dice, chance: number, kinds: readonly Order['kind'][], t
   }));
 
 /** Keeps the roll of the preconditions apart from the others. */
-const GUARDED = 0x1f5e;
+const CONDITIONAL = 0x1f5e;
 
-const someGuarded = (roll: Dice, orders: readonly Order[]): Order[] =>
+const someConditional = (roll: Dice, orders: readonly Order[]): Order[] =>
   orders.map((order) => (roll.hits(0.3) ? { ...order, thinksMs: roll.between(0, 800) } : order));
 
 /** A scenario that a seed stands for: a few targets and deployments, with whatever can go wrong. */
@@ -239,7 +239,7 @@ function drawn(seed: number): Scenario {
       freezes: several(0.3, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       holds: several(0.2, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       reboots: several(0.15, () => ({ atMs: roll.between(100, 12_000) })),
-      orders: someGuarded(dice(seed ^ GUARDED), [
+      orders: someConditional(dice(seed ^ CONDITIONAL), [
         ...ordersOf(roll, 0.4, ['cancel', 'expire', 'restart'], targets),
         ...ordersOf(dice(seed ^ APART), 0.15, ['rollback', 'rollback', 'down'], targets),
       ]),

@@ -280,12 +280,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'removes a copy that was compared',
   },
   {
-    path: `${drivers}/replication/database-copies/guard/spool.ts`,
+    path: `${drivers}/replication/database-copies/wal-reader/spool.ts`,
     rule: 'write',
     because: 'removes pieces that are stored',
   },
   {
-    path: `${drivers}/replication/database-copies/guard/main.ts`,
+    path: `${drivers}/replication/database-copies/wal-reader/main.ts`,
     rule: 'write',
     because: 'tells its starter that it serves',
   },

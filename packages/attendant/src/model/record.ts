@@ -14,7 +14,7 @@ export const recordSchema = z.strictObject({
 
 export type AttendedRecord = z.infer<typeof recordSchema>;
 
-export const bookSchema = z.strictObject({
+export const attendedFileSchema = z.strictObject({
   schema: z.literal('idunn.attended/v1'),
   fleet: z.string(),
   /** Activations of another boot are void. */

@@ -22,7 +22,7 @@ import { orAbort, orReject } from './recovery/failing.ts';
 import { fencedAfterAll } from './recovery/fenced-after-all.ts';
 import { decideReturning } from './recovery/returning.ts';
 import { arrivalEnds, beginArrival, wakeWhenDue } from './region/arrive.ts';
-import { awayFromHome, underClaim } from './region/guard.ts';
+import { awayFromHome, underClaim } from './region/claim-checks.ts';
 import { beginReplica, beginScale, throughReplicas } from './replicas/joining.ts';
 import { decideScaling } from './replicas/scaling.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';

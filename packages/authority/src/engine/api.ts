@@ -125,7 +125,7 @@ export interface TransactionResult {
   readonly durationMs: number;
   /** `durationMs` minus the recipe's steps, fetches and the program's own startup. */
   readonly ownMs: number;
-  /** Time from the incumbent's last accepted write to the candidate's first; `null` if neither wrote. */
+  /** Time from the incumbent's last accepted write to the candidate's first; `null` unless both wrote. */
   readonly writeGapMs: number | null;
   readonly requests: {
     readonly held: number;

@@ -32,7 +32,7 @@ export interface EngineCore {
   /** Reads other targets for a transaction; `null` if it needs nothing from them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
-  readonly releases?: { readonly book: ReleaseRegistry; readonly takeOffs: TakeOffs };
+  readonly releases?: { readonly registry: ReleaseRegistry; readonly takeOffs: TakeOffs };
   /** Without it, every target is on the engine's own machine. */
   readonly machines?: TargetMachines;
   /** If absent, trust rules are not checked. */

@@ -242,7 +242,7 @@ export function createEngine(
 
   const api: EngineApi = {
     async start(): Promise<void> {
-      await Promise.all([core.incidents.load(), jobs.load(), releases.book.load()]);
+      await Promise.all([core.incidents.load(), jobs.load(), releases.registry.load()]);
       await batches.load();
       const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
       const continuity = new Map(kept.map((held) => [held.value.target, held]));

@@ -1,5 +1,5 @@
 import {
-  type BatchGuards,
+  type BatchConditions,
   type CommitResult,
   canonicalJson,
   type HistoryDraft,
@@ -53,9 +53,9 @@ export class Journal {
   async commit(
     mutations: readonly Mutation[],
     history: readonly HistoryDraft[],
-    guards?: BatchGuards,
+    conditions?: BatchConditions,
   ): Promise<CommitResult> {
-    const result = await this.#store.commit({ ...guards, mutations, history: history.map(underTarget) });
+    const result = await this.#store.commit({ ...conditions, mutations, history: history.map(underTarget) });
     if (result.kind !== 'unknown') return result;
     const first = mutations[0];
     if (first === undefined) return result;

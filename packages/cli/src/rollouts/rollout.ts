@@ -33,8 +33,8 @@ export async function steer(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { all, reason, ifRevision: revision, operationId = environment.freshId('op') } = options;
-  const guards = { ...expectOf(options), ...(revision !== undefined && { revision }) };
-  const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...guards };
+  const conditions = { ...expectOf(options), ...(revision !== undefined && { revision }) };
+  const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...conditions };
   const asked = askUntilAnswered(context, operationId, () => context.client.steerRollout(target, verb, request));
   if (verb !== 'abort') {
     return show(context, asked, ({ repeated }) => [

@@ -23,7 +23,7 @@ const nextOf = (one: Recorded): string =>
     ? `Keep it with ${commandOf(one)} --finish, or go back with ${commandOf(one)} --back.`
     : `Run ${commandOf(one)} to go on.`;
 
-/** The adoptions that are neither finished nor taken back. The command moves them; the daemon guards and shows them. */
+/** The adoptions that are neither finished nor undone. The command advances them; the daemon only tracks them. */
 export class OpenAdoptions {
   readonly #directory: string;
   readonly #timers: Pick<Timers, 'after'>;

@@ -54,9 +54,9 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     const body = readBody(batchRequest, request.body);
     if (!body.ok) return send(reply, body);
     const { operationId, kind, targets, noCache = false, at = null, expect } = body.value;
-    const guard = expect && { guarded: { target: targets[0]?.target ?? '', expect } };
+    const conditions = expect && { conditional: { target: targets[0]?.target ?? '', expect } };
     const by = await whoAsks(parts, request);
-    const asking = { ...by, ...guard, operationId, request: { kind, targets, noCache, at } };
+    const asking = { ...by, ...conditions, operationId, request: { kind, targets, noCache, at } };
     const again = await batches.repeat(asking);
     if (again !== null) return answer(reply, again);
     if (parts.ending.isEnding()) return send(reply, refused(refusal('fleet-ending', 'The daemon is about to exit.')));

@@ -7,7 +7,7 @@ import { OffsiteBucket } from '../offsite/bucket.ts';
 import { ownFolders } from '../offsite/folders.ts';
 import { backupsFor } from '../offsite/layout.ts';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
-import { bucketSettings } from '../region/site.ts';
+import { bucketSettings } from '../region/settings.ts';
 import type { MaintenanceContext } from './context.ts';
 
 /** Decrypts one backup of the fleet's bucket. The secret key stays in this program, and never reaches the daemon. */

@@ -14,7 +14,7 @@ import { OffsiteBucket } from '../offsite/bucket.ts';
 import { chooseSource } from '../offsite/layout.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import { listRecords } from '../records.ts';
-import { metadataOf } from '../region/site.ts';
+import { metadataOf } from '../region/settings.ts';
 import { builtLast } from '../verify/dossier.ts';
 import type { MaintenanceContext } from './context.ts';
 import { restoreFleet } from './restore.ts';

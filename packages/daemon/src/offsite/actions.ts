@@ -7,7 +7,7 @@ import { nextTime, type OffsiteSettings } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { changeFleetFile } from '../region/fleet-file.ts';
 import { withSection } from '../region/section.ts';
-import { bucketSettings, metadataOf } from '../region/site.ts';
+import { bucketSettings, metadataOf } from '../region/settings.ts';
 import { encrypterFor } from './age.ts';
 import { OffsiteBucket } from './bucket.ts';
 import { ownFolders } from './folders.ts';

@@ -7,10 +7,10 @@ import { readBody, send } from '../api/answer.ts';
 import { visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
+import { pageFiles } from './page-files.ts';
 import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 import type { SessionRecord } from './record.ts';
 import { type Entrance, letsIn, type SessionStore } from './sessions.ts';
-import { siteOf } from './site.ts';
 
 export const FAILURES_LIMIT = 20;
 export const FAILURES_WINDOW_MS = 60_000;
@@ -21,7 +21,7 @@ const TIMER_LIMIT_MS = 2 ** 31 - 1;
 export interface GateOptions extends Pick<Routed, 'targetOf'> {
   /** Gets the requests of sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
-  readonly book: SessionStore;
+  readonly sessionStore: SessionStore;
   readonly site: string;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -42,12 +42,12 @@ const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method}
 
 /** All that a browser can reach: the page's files, the login, and for a session the API. */
 export function pageGate(options: GateOptions): FastifyInstance {
-  const { api, book, clock, timers, log } = options;
+  const { api, sessionStore, clock, timers, log } = options;
   const gate = bareServer(log);
-  const site = siteOf(options.site);
+  const site = pageFiles(options.site);
   const open = new Map<string, Set<ServerResponse>>();
   const cutOff = (id: string): void => open.get(id)?.forEach((response) => void response.destroy());
-  book.onEnd(cutOff);
+  sessionStore.onEnd(cutOff);
   gate.addHook('preClose', async () => [...open.keys()].forEach(cutOff));
 
   let failures = { count: 0, sinceMs: Number.NEGATIVE_INFINITY };
@@ -109,13 +109,13 @@ export function pageGate(options: GateOptions): FastifyInstance {
     if (routeOf(request) === 'POST /v1/session') return undefined;
     const credential = credentialOf(origin, headers);
     if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
-    const record = await book.find(credential);
+    const record = await sessionStore.find(credential);
     if (record === null || !letsIn(entrance, record)) {
       return fail(reply, 'login-needed', 'The session has expired, or was ended.');
     }
     if (`${method} ${url}` === 'GET /v1/session') return send(reply, ok(answerOf(record)));
     if (`${method} ${url}` !== 'POST /v1/session/end') return passOn(record, request, reply);
-    await book.end(record.id, record);
+    await sessionStore.end(record.id, record);
     return send(reply.header('set-cookie', cookieLine(origin, '', 0)), ok({ ended: true }));
   });
 
@@ -124,13 +124,13 @@ export function pageGate(options: GateOptions): FastifyInstance {
     if (!body.ok) return send(reply, body);
     const entrance = options.entranceOf(request.raw);
     const { origin } = entrance;
-    const opened = await book.logIn(entrance, body.value.secret);
+    const opened = await sessionStore.logIn(entrance, body.value.secret);
     if (opened === null) return fail(reply, 'login-link-invalid', 'This link was used already, or has expired.');
     const { record, cookie, key } = opened;
     // The browser is about to forget the session that it had.
     const credential = credentialOf(origin, request.headers);
-    const replaced = credential === null ? null : await book.find(credential);
-    if (replaced !== null) await book.end(replaced.id, { ...record, reason: `replaced by ${record.id}` });
+    const replaced = credential === null ? null : await sessionStore.find(credential);
+    if (replaced !== null) await sessionStore.end(replaced.id, { ...record, reason: `replaced by ${record.id}` });
     void reply.header('set-cookie', cookieLine(origin, cookie, record.expiresAtMs - clock.wallMs()));
     return send(reply, ok<DeepReadonly<Login>>({ schema: 'idunn.login/v1', key, session: answerOf(record) }));
   });

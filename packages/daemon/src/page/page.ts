@@ -31,9 +31,14 @@ const listOf = (records: readonly SessionRecord[]): Sessions => ({
 /** The way in for browsers, and what the operator asks about it. */
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
-  const book = new SessionStore(options);
+  const sessionStore = new SessionStore(options);
   const entrances = new WeakMap<IncomingMessage, Entrance>();
-  const gate = pageGate({ ...options, book, site, entranceOf: (request) => entrances.get(request) ?? { origin: '' } });
+  const gate = pageGate({
+    ...options,
+    sessionStore,
+    site,
+    entranceOf: (request) => entrances.get(request) ?? { origin: '' },
+  });
   await gate.ready();
   const enter = (entrance: Entrance, request: IncomingMessage, response: ServerResponse): void => {
     entrances.set(request, entrance);
@@ -70,7 +75,7 @@ export async function openPage(options: PageOptions) {
       if (origin === undefined) return refused(refusal('request-invalid', 'port: the daemon itself does not listen'));
       const actor = `${by.actor}/page${person === undefined ? '' : `:${person}`}`;
       const roles = [...new Set(asked.roles)];
-      const made = await book.link(by, { actor, roles, origin, lifetimeMs });
+      const made = await sessionStore.link(by, { actor, roles, origin, lifetimeMs });
       if (!made.ok) return made;
       const { record, secret } = made.value;
       // A browser sends no fragment anywhere, so no log, referrer or preview sees the secret.
@@ -78,9 +83,9 @@ export async function openPage(options: PageOptions) {
       const { expiresAt } = sessionOf(record);
       return ok({ schema: 'idunn.page-link/v1', id: record.id, url, actor, roles, expiresAt, lifetimeMs });
     },
-    sessions: async (): Promise<Sessions> => listOf(await book.list()),
+    sessions: async (): Promise<Sessions> => listOf(await sessionStore.list()),
     async end(id: string | null, by: Requester): Promise<Outcome<Sessions>> {
-      const ended = await book.end(id, by);
+      const ended = await sessionStore.end(id, by);
       if (id === null || ended.length > 0) return ok(listOf(ended));
       return refused(refusal('session-unknown', `There is no session or unused link ${id}.`));
     },

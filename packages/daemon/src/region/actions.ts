@@ -9,7 +9,7 @@ import { forgetRegionKeys, noteLeft, readLeft } from './key.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
 import { withoutSection } from './section.ts';
-import { LAST_COPY_MS } from './site.ts';
+import { LAST_COPY_MS } from './settings.ts';
 
 /**
  * Performs one action of a region command. Every action that changes something is recorded in this machine's history.

@@ -14,7 +14,7 @@ import { newsOf, tell } from './news.ts';
 import { createPackages, type PackageService } from './packages.ts';
 import type { RegionPackages } from './packages-port.ts';
 import { answered, createServices } from './services.ts';
-import { applicantOf, bucketSettings, LAST_COPY_MS } from './site.ts';
+import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { createTraffic } from './traffic.ts';
 import { OwnTroubles } from './troubles.ts';
 

@@ -27,7 +27,7 @@ import {
   writeRegionKey,
 } from './key.ts';
 import { withSection } from './section.ts';
-import { applicantOf, bucketSettings } from './site.ts';
+import { applicantOf, bucketSettings } from './settings.ts';
 
 type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 

@@ -4,7 +4,7 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 
 export interface RegionGauges {
   hear(event: DeepReadonly<RegionEventAnswer>): void;
-  /** Called once before each scrape. `logs`: the SQLite write-ahead log files guarded on this machine, by service. */
+  /** Called once before each scrape. `logs`: the SQLite write-ahead log files read on this machine, by service. */
   read(view: DeepReadonly<RegionAnswer> | null, logs: ReadonlyMap<string, readonly string[]>): void;
 }
 

@@ -7,7 +7,7 @@ import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { RegionDeps } from './membership.ts';
 import { lacking } from './packages.ts';
-import { metadataOf } from './site.ts';
+import { metadataOf } from './settings.ts';
 
 export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[]): ThisMachine {
   const { fleet, store, directories, machine } = context;

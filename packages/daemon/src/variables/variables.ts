@@ -99,8 +99,8 @@ export function variableParts(
     }
     await record(target, changes, by);
     const ref = served === null ? null : pinnedRef(served);
-    const guard = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
-    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref, ...guard });
+    const conditions = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
+    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref, ...conditions });
   };
 
   return {

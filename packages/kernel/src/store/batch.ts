@@ -3,7 +3,7 @@ import type { RecordCodec } from './kinds.ts';
 import { MAX_BATCH, MAX_PAGE, MAX_VALUE_BYTES } from './limits.ts';
 import {
   type Batch,
-  type BatchGuards,
+  type BatchConditions,
   type HistoryDraft,
   type Mutation,
   type RecordKey,
@@ -12,7 +12,7 @@ import {
 } from './port.ts';
 
 /** A batch as a backend applies it: everything checked and encoded, nothing left that could be refused for its form. */
-export interface EncodedBatch extends BatchGuards {
+export interface EncodedBatch extends BatchConditions {
   readonly mutations: readonly {
     readonly key: RecordKey;
     readonly expect: Mutation['expect'];
@@ -40,7 +40,7 @@ export function encodeBatch(codec: RecordCodec, batch: Batch): EncodedBatch {
     throw new TypeError('a history entry is too long');
   }
   return {
-    ...checkedGuards(codec, batch),
+    ...checkedConditions(codec, batch),
     mutations: batch.mutations.map(({ key, expect, next }) => {
       checkKey(codec, key);
       return { key, expect, text: next === null ? null : codec.encode(key, next) };
@@ -49,7 +49,7 @@ export function encodeBatch(codec: RecordCodec, batch: Batch): EncodedBatch {
   };
 }
 
-function checkedGuards(codec: RecordCodec, { requires, atStateVersion }: BatchGuards): BatchGuards {
+function checkedConditions(codec: RecordCodec, { requires, atStateVersion }: BatchConditions): BatchConditions {
   if ((requires?.length ?? 0) > MAX_BATCH) throw new TypeError(`a batch requires at most ${MAX_BATCH} records`);
   for (const { key } of requires ?? []) checkKey(codec, key);
   return { ...(requires && { requires }), ...(atStateVersion === undefined ? {} : { atStateVersion }) };

@@ -65,7 +65,7 @@ export interface RequiredRecord {
 }
 
 /** Preconditions without a write. The store checks them in the commit itself, before those of the mutations. */
-export interface BatchGuards {
+export interface BatchConditions {
   readonly requires?: readonly RequiredRecord[];
   /** The catalogue's state version before this batch. Another one is a conflict on `STATE_VERSION_KEY`. */
   readonly atStateVersion?: number;
@@ -74,7 +74,7 @@ export interface BatchGuards {
 /** What a conflict names when `atStateVersion` does not hold. No record has this key. */
 export const STATE_VERSION_KEY: RecordKey = { space: 'catalogue', kind: 'state-version', id: 'catalogue' };
 
-export interface Batch extends BatchGuards {
+export interface Batch extends BatchConditions {
   readonly mutations: readonly Mutation[];
   readonly history?: readonly HistoryDraft[];
 }

@@ -6,7 +6,7 @@ import { BODILESS } from '../http/registry.ts';
 import { type RequestHead, requestText } from '../http/request-head.ts';
 import { Writer } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
-import type { FaultBarrier } from '../proxy/guard.ts';
+import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { listenTo } from '../proxy/socket.ts';
 
@@ -42,7 +42,7 @@ export class BackendConnection implements Backend {
     this.#socket = socket;
     this.#owner = owner;
     this.#writer = new Writer(socket);
-    this.#stopListening = listenTo(socket, this.#guard, {
+    this.#stopListening = listenTo(socket, this.#barrier, {
       data: (bytes) => this.#received(bytes),
       drain: () => this.#events?.backendDrained(),
       end: () => this.#ended(),
@@ -51,7 +51,7 @@ export class BackendConnection implements Backend {
   }
 
   /** A fault is that exchange's which had the connection when the event came, even if it has let go since. */
-  readonly #guard: FaultBarrier =
+  readonly #barrier: FaultBarrier =
     (act) =>
     (...args) => {
       const events = this.#events;

@@ -7,7 +7,7 @@ import { type Forwarding, Peer } from '../http/peer.ts';
 import { type RequestHead, readRequestHead } from '../http/request-head.ts';
 import { Writer } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
-import { guardedBy } from '../proxy/guard.ts';
+import { faultBarrier } from '../proxy/fault-barrier.ts';
 import { refuse } from '../proxy/own-answer.ts';
 import { PhaseClock } from '../proxy/phase-clock.ts';
 import type { ClientEvents, ClientSide, Connection, ConnectionHost, Detached } from '../proxy/sides.ts';
@@ -58,7 +58,7 @@ export class ClientConnection implements ClientSide, Connection {
     this.#peer = passed?.peer ?? new Peer(socket.remoteAddress ?? 'unknown', proto, socket.localPort ?? 0, host);
     this.#stopListening = listenTo(
       socket,
-      guardedBy((error) => this.#faulted(error)),
+      faultBarrier((error) => this.#faulted(error)),
       {
         data: (bytes) => this.#received(bytes),
         drain: () => (this.#events === null ? this.#advance() : this.#events.clientDrained()),
@@ -168,7 +168,7 @@ export class ClientConnection implements ClientSide, Connection {
     this.#advance();
   }
 
-  /** Goes on with the input as far as it can. It has its own guard: the exchange before may be who calls. */
+  /** Parses as much input as it can. It has its own fault barrier, because the previous exchange may be the caller. */
   #advance(): void {
     if (this.#advancing) return;
     this.#advancing = true;

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import { guardedBy } from '../proxy/guard.ts';
+import { faultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
 
@@ -67,7 +67,7 @@ export class Http1Pool implements Pool, ConnectionOwner {
   }
 
   #after(delayMs: number, act: () => void): () => void {
-    return this.#timers.after(delayMs, guardedBy(this.faulted)(act));
+    return this.#timers.after(delayMs, faultBarrier(this.faulted)(act));
   }
 
   #sweepLater(): void {

@@ -4,7 +4,7 @@ import { isGrpc } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
-import { type FaultBarrier, guardedBy } from '../proxy/guard.ts';
+import { type FaultBarrier, faultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { headersOf, linesOf } from './headers.ts';
@@ -17,7 +17,7 @@ const REFUSED_STREAM = 0x7;
 /** One request to a member that speaks HTTP/2 without TLS, as a gRPC server does. */
 export class BackendStream implements Backend {
   readonly stream: ClientHttp2Stream;
-  readonly #guard: FaultBarrier;
+  readonly #barrier: FaultBarrier;
   readonly #method: string;
   readonly #session: ClientHttp2Session;
   #events: BackendEvents | null;
@@ -30,8 +30,8 @@ export class BackendStream implements Backend {
     this.#method = head.method;
     this.#session = session;
     this.#mayBeStale = !session.connecting;
-    const guard = guardedBy((error) => events.faulted(error));
-    this.#guard = guard;
+    const barrier = faultBarrier((error) => events.faulted(error));
+    this.#barrier = barrier;
     const { host: _, ...fields } = headersOf(head.lines);
     const headers = {
       ...fields,
@@ -43,7 +43,7 @@ export class BackendStream implements Backend {
       te: 'trailers',
     };
     this.stream = session.request(headers, { endStream: !head.hasBody, waitForTrailers: head.framing === 'chunked' });
-    const received = guard((pseudo: IncomingHttpStatusHeader, flags: number, raw: readonly string[] = []) => {
+    const received = barrier((pseudo: IncomingHttpStatusHeader, flags: number, raw: readonly string[] = []) => {
       this.#mayBeStale = false;
       const answer = readAnswerHead(`${statusLine(pseudo[':status'] ?? 0)}${linesOf(raw)}\r\n`);
       if (answer === null) this.#fail('malformed', 'malformed header');
@@ -55,14 +55,14 @@ export class BackendStream implements Backend {
       this.#arrived = true;
       if (this.stream.isPaused()) this.stream.resume();
     });
-    const drained = guard(() => this.#events?.backendDrained());
-    const lost = guard(() => this.#lost());
+    const drained = barrier(() => this.#events?.backendDrained());
+    const lost = barrier(() => this.#lost());
     this.stream.on('headers', received).on('response', received);
     this.stream.on('drain', drained).on('error', ignore).on('close', lost);
   }
 
   write(piece: Buffer, trailers: string | null): boolean {
-    return writeBody(this.stream, piece, trailers, this.#guard);
+    return writeBody(this.stream, piece, trailers, this.#barrier);
   }
 
   pause(): void {
@@ -82,7 +82,7 @@ export class BackendStream implements Backend {
     // The status of a call is in its trailers, and only a body without a length carries trailers on.
     this.#events?.answered(isGrpc(head.type) ? { ...head, framing: null } : head);
     const framing = isBodiless(this.#method, head.status) ? 0 : head.framing;
-    readBody(this.stream, framing, this.#guard, {
+    readBody(this.stream, framing, this.#barrier, {
       piece: (piece, trailers) => (trailers === null || this.#arrived ? this.#deliver(piece, trailers) : this.#lost()),
       broken: () => this.#lost(),
     });

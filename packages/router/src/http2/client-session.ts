@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 
 import type { Socket } from 'node:net';
 import { Peer } from '../http/peer.ts';
 import { LIMITS } from '../limits.ts';
-import { guardedBy } from '../proxy/guard.ts';
+import { faultBarrier } from '../proxy/fault-barrier.ts';
 import { PhaseClock } from '../proxy/phase-clock.ts';
 import type { Connection, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
@@ -26,7 +26,7 @@ export class ClientSession implements Connection {
     this.#session = http2().performServerHandshake(socket, SESSION_OPTIONS);
     this.#session.on('error', () => socket.destroy());
     this.#session.setLocalWindowSize(LIMITS.http2SessionWindowBytes);
-    const guard = guardedBy((error) => {
+    const barrier = faultBarrier((error) => {
       socket.destroy();
       host.faulted(error);
     });
@@ -37,7 +37,7 @@ export class ClientSession implements Connection {
       this.#count(stream);
       new ClientStream(stream, host, answering).begin(headers, raw, peer);
     };
-    this.#session.on('stream', guard(begin));
+    this.#session.on('stream', barrier(begin));
   }
 
   /**

@@ -5,7 +5,7 @@ import { NO_BYTES } from '../http/input.ts';
 import type { Peer } from '../http/peer.ts';
 import { readRequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import { type FaultBarrier, guardedBy } from '../proxy/guard.ts';
+import { type FaultBarrier, faultBarrier } from '../proxy/fault-barrier.ts';
 import { refuse } from '../proxy/own-answer.ts';
 import type { ClientEvents, ClientSide, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
@@ -19,7 +19,7 @@ export class ClientStream implements ClientSide {
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
   readonly #answering: () => void;
-  readonly #guard: FaultBarrier = guardedBy((error) => this.#faulted(error));
+  readonly #barrier: FaultBarrier = faultBarrier((error) => this.#faulted(error));
   #events: ClientEvents | null = null;
   #bodyPending = false;
   #restUnwanted = false;
@@ -30,13 +30,13 @@ export class ClientStream implements ClientSide {
     this.#answering = answering;
     this.#stream = stream;
     this.#host = host;
-    const gone = this.#guard(() => this.#gone());
-    const drained = this.#guard(() => this.#events?.clientDrained());
+    const gone = this.#barrier(() => this.#gone());
+    const drained = this.#barrier(() => this.#events?.clientDrained());
     stream.on('error', ignore).on('aborted', gone).on('close', gone).on('drain', drained);
   }
 
   begin(headers: IncomingHttpHeaders, raw: readonly string[], peer: Peer): void {
-    this.#guard(() => {
+    this.#barrier(() => {
       const stream = this.#stream;
       if (!this.#isOpen) return this.abort();
       this.isCall = isGrpc(headers['content-type']);
@@ -45,7 +45,7 @@ export class ClientStream implements ClientSide {
       if (typeof head === 'string') return refuse(this, head);
       this.#bodyPending = head.hasBody;
       if (head.hasBody) {
-        readBody(stream.pause(), head.framing, this.#guard, {
+        readBody(stream.pause(), head.framing, this.#barrier, {
           piece: (piece, trailers) => {
             this.#bodyPending = trailers === null;
             this.#events?.requestBody(piece, trailers);
@@ -86,7 +86,7 @@ export class ClientStream implements ClientSide {
     if (trailers !== null) this.#events = null;
     if (!this.#isOpen) return true;
     if (this.#unsent !== null) this.#respond(this.#unsent, piece.length === 0 && trailers === '');
-    const takesMore = writeBody(this.#stream, piece, trailers, this.#guard);
+    const takesMore = writeBody(this.#stream, piece, trailers, this.#barrier);
     if (trailers !== null) this.#answered();
     return takesMore;
   }
@@ -114,7 +114,7 @@ export class ClientStream implements ClientSide {
   /** The rest of the body is read and dropped, or the client is told to stop once it has the answer (RFC 9113, 8.1). */
   #answered(): void {
     const stream = this.#stream.resume();
-    const giveUp = this.#guard(() => this.abort());
+    const giveUp = this.#barrier(() => this.abort());
     stream.setTimeout(this.#bodyPending ? LIMITS.clientIdleMs : LIMITS.clientFlushMs, giveUp);
     if (this.#bodyPending && this.#restUnwanted) stream.close();
   }

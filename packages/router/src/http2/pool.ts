@@ -4,7 +4,7 @@ import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';
-import type { FaultBarrier } from '../proxy/guard.ts';
+import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { BackendStream } from './backend-stream.ts';
@@ -21,13 +21,13 @@ interface Pooled {
 export class Http2Pool implements Pool {
   readonly #address: ListenAddress;
   readonly #dial: () => Socket;
-  readonly #guard: FaultBarrier;
+  readonly #barrier: FaultBarrier;
   readonly #sessions = new Set<Pooled>();
   /** What the service last said that one connection may carry at once; until then the usual least (6.5.2). */
   #mostStreams = 100;
 
-  constructor(address: ListenAddress, dial: () => Socket, guard: FaultBarrier) {
-    this.#guard = guard;
+  constructor(address: ListenAddress, dial: () => Socket, barrier: FaultBarrier) {
+    this.#barrier = barrier;
     this.#address = address;
     this.#dial = dial;
   }
@@ -43,7 +43,7 @@ export class Http2Pool implements Pool {
       if (pooled.resets >= LIMITS.http2ResetsPerSession) this.#sessions.delete(pooled);
       if (pooled.open === 0 && !this.#sessions.has(pooled)) pooled.session.destroy();
     };
-    backend.stream.on('close', this.#guard(closed));
+    backend.stream.on('close', this.#barrier(closed));
     return backend;
   }
 
@@ -75,7 +75,7 @@ export class Http2Pool implements Pool {
     const idle = (): void => {
       if (pooled.open === 0) session.destroy();
     };
-    session.on('remoteSettings', this.#guard(settled)).on('timeout', this.#guard(idle));
+    session.on('remoteSettings', this.#barrier(settled)).on('timeout', this.#barrier(idle));
     session.setTimeout(LIMITS.clientIdleMs);
     this.#sessions.add(pooled);
     return pooled;

@@ -2,7 +2,7 @@ import type { Http2Stream } from 'node:http2';
 import type { Framing } from '../http/grammar.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { writePiece } from '../http/writer.ts';
-import type { FaultBarrier } from '../proxy/guard.ts';
+import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import { headersOf, trailersOf } from './headers.ts';
 
 interface BodySink {
@@ -14,7 +14,7 @@ interface BodySink {
  * Delivers what comes on a stream, unless the stream is paused. A body of another length than it said is malformed
  * (RFC 9113, 8.1.1): passed on in HTTP/1.1, it would run into the next message.
  */
-export function readBody(stream: Http2Stream, framing: Framing, guard: FaultBarrier, sink: BodySink): void {
+export function readBody(stream: Http2Stream, framing: Framing, barrier: FaultBarrier, sink: BodySink): void {
   let leftBytes = typeof framing === 'number' ? framing : null;
   let trailers: string | null = '';
   const data = (piece: Buffer): void => {
@@ -31,7 +31,7 @@ export function readBody(stream: Http2Stream, framing: Framing, guard: FaultBarr
     if (isCut || trailers === null || (leftBytes ?? 0) !== 0) sink.broken();
     else sink.piece(NO_BYTES, trailers);
   };
-  stream.on('data', guard(data)).on('trailers', guard(trailed)).on('end', guard(end));
+  stream.on('data', barrier(data)).on('trailers', barrier(trailed)).on('end', barrier(end));
 }
 
 /**
@@ -47,11 +47,11 @@ export function onEndStream(stream: Http2Stream, tell: () => void): void {
 }
 
 /** False when the source is to wait for `drain`. Trailers go out where the stream was opened with `waitForTrailers`. */
-export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, guard: FaultBarrier): boolean {
+export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, barrier: FaultBarrier): boolean {
   if (!stream.writable) return true;
   if (trailers === null) return writePiece(stream, piece);
   const send = (): void => stream.sendTrailers(headersOf(trailers));
-  stream.once('wantTrailers', guard(send));
+  stream.once('wantTrailers', barrier(send));
   if (piece.length === 0) stream.end();
   else stream.end(piece);
   return true;

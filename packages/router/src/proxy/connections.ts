@@ -31,7 +31,7 @@ export class Connections {
 
   close(idle: 'now' | 'after-answer'): void {
     this.#closing = true;
-    for (const [socket, connection] of this.#connections) this.guarded(socket, () => connection.close(idle));
+    for (const [socket, connection] of this.#connections) this.contained(socket, () => connection.close(idle));
   }
 
   cut(): void {
@@ -46,7 +46,7 @@ export class Connections {
     return this.#date.line;
   }
 
-  guarded(socket: Socket, act: () => void): void {
+  contained(socket: Socket, act: () => void): void {
     try {
       act();
     } catch (error) {
@@ -60,7 +60,7 @@ export class Connections {
     this.#sweeping = true;
     this.#surroundings.timers.after(LIMITS.sweepMs, () => {
       const nowMs = this.#surroundings.clock.monotonicMs();
-      for (const [socket, connection] of this.#connections) this.guarded(socket, () => connection.sweep(nowMs));
+      for (const [socket, connection] of this.#connections) this.contained(socket, () => connection.sweep(nowMs));
       if (this.#connections.size > 0) this.#sweepLater();
       else this.#sweeping = false;
     });

@@ -2,7 +2,7 @@ import { type AnswerHead, isEventStream } from '../http/answer-head.ts';
 import { NO_BYTES } from '../http/input.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import { type FaultBarrier, guardedBy } from './guard.ts';
+import { type FaultBarrier, faultBarrier } from './fault-barrier.ts';
 import { KeptBody } from './kept-body.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refusalIn, refuse } from './own-answer.ts';
 import type { Placement } from './placement.ts';
@@ -15,7 +15,7 @@ import { headBytes, unreadBytes, Waiter } from './waiter.ts';
 
 /**
  * One request and its answer, streamed both ways. It is tied to no member before it is sent, and to one while it is.
- * Each side guards the events that it delivers; timers, the waiting line and drains come through the guard here.
+ * Each side catches faults in the events that it delivers. Timers, the queue and drains use the barrier here.
  */
 export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #route: ServingRoute;
@@ -180,14 +180,14 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   /** An event stream ends whole, so that its client comes again at once; any other answer may end by itself. */
   notice(): void {
-    this.#guard(() => {
+    this.#barrier(() => {
       if (this.#tunnel !== null) this.#tunnel.notice();
       else if (!this.#over && this.#answer !== null && isEventStream(this.#answer)) this.#finish(NO_BYTES, '');
     })();
   }
 
   cut(): void {
-    this.#guard(() => {
+    this.#barrier(() => {
       if (this.#tunnel !== null) this.#tunnel.cut();
       // Rejected before effect: it waits on for the new member.
       else if (this.#isWaiting) this.#leaveMember();
@@ -196,7 +196,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   silenced(): void {
-    if (this.#answer === null) this.#guard(() => this.#refuse('request-home-lost'))();
+    if (this.#answer === null) this.#barrier(() => this.#refuse('request-home-lost'))();
   }
 
   /** Ends this exchange, whatever state it is in. */
@@ -210,8 +210,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   /** Made on demand: most exchanges never need it. */
-  get #guard(): FaultBarrier {
-    return guardedBy((error) => this.faulted(error));
+  get #barrier(): FaultBarrier {
+    return faultBarrier((error) => this.faulted(error));
   }
 
   /** Once, but in a long hold until its time is over: each term that ends sends it to the old member again. */
@@ -244,7 +244,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   get #ownWaiter(): Waiter {
-    this.#waiter ??= new Waiter(this.#route, this.#guard, this.#placement);
+    this.#waiter ??= new Waiter(this.#route, this.#barrier, this.#placement);
     return this.#waiter;
   }
 
@@ -276,7 +276,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   #startTimer(withinMs: number, code: RefusalCode): void {
     this.#stopTimer();
-    this.#withdrawTimer = this.#route.timers.after(withinMs, () => this.#guard(() => this.#refuse(code))());
+    this.#withdrawTimer = this.#route.timers.after(withinMs, () => this.#barrier(() => this.#refuse(code))());
   }
 
   #stopTimer(): void {

@@ -33,7 +33,7 @@ export class HttpListener {
     this.#names = names;
     this.#surroundings = surroundings;
     this.#connections = new Connections(surroundings);
-    const accept = (socket: Socket): void => this.#connections.guarded(socket, () => this.#accept(socket));
+    const accept = (socket: Socket): void => this.#connections.contained(socket, () => this.#accept(socket));
     this.server =
       tls === null
         ? createServer(ACCEPTED, accept)

@@ -7,7 +7,7 @@ import { Http2Pool } from '../http2/pool.ts';
 import { LIMITS } from '../limits.ts';
 import { memberOf } from '../model/snapshot.ts';
 import type { Absence, BackendAddress } from './backend-address.ts';
-import { guardedBy } from './guard.ts';
+import { faultBarrier } from './fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
 import type { Open, StreamEnds, Upstream } from './upstream.ts';
 
@@ -43,7 +43,7 @@ export class Member implements Upstream {
     this.#route = route;
     const faulted = (error: unknown): void => route.faulted(error);
     this.#http1 = new Http1Pool(() => this.connect(), route.timers, faulted);
-    this.#http2 = new Http2Pool(this.identity.backend, () => this.connect(), guardedBy(faulted));
+    this.#http2 = new Http2Pool(this.identity.backend, () => this.connect(), faultBarrier(faulted));
   }
 
   get open(): number {

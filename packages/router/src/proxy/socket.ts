@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import { SMALL_BYTES } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
-import type { FaultBarrier } from './guard.ts';
+import type { FaultBarrier } from './fault-barrier.ts';
 
 /** Of every connection that a listener accepts. Who has sent all may close its side and wait for the answer. */
 export const ACCEPTED = {
@@ -55,12 +55,12 @@ interface SocketEvents {
 /** For `error`, which `close` follows. */
 export const ignore = (): void => undefined;
 
-/** Listens through the guard; answers the way to stop. */
-export function listenTo(socket: Socket, guard: FaultBarrier, events: SocketEvents): () => void {
-  const data = guard(events.data);
-  const drain = guard(events.drain);
-  const end = guard(events.end);
-  const close = guard(events.close);
+/** Adds a listener behind the fault barrier, and returns a function that removes it. */
+export function listenTo(socket: Socket, barrier: FaultBarrier, events: SocketEvents): () => void {
+  const data = barrier(events.data);
+  const drain = barrier(events.drain);
+  const end = barrier(events.end);
+  const close = barrier(events.close);
   socket.on('error', ignore).on('data', data).on('drain', drain).on('end', end).on('close', close);
   return () => void socket.pause().off('data', data).off('drain', drain).off('end', end).off('close', close);
 }

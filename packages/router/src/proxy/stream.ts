@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
 import type { Code } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
-import { type FaultBarrier, guardedBy } from './guard.ts';
+import { type FaultBarrier, faultBarrier } from './fault-barrier.ts';
 import type { Placement } from './placement.ts';
 import { proxyHeader } from './proxy-protocol.ts';
 import type { ServingRoute } from './serving-route.ts';
@@ -27,7 +27,7 @@ export class Stream implements Open {
   readonly #ends: StreamEnds;
   readonly #passes: number;
   readonly #proxyProtocol: boolean;
-  readonly #guard: FaultBarrier = guardedBy((error) => this.#faulted(error));
+  readonly #barrier: FaultBarrier = faultBarrier((error) => this.#faulted(error));
   readonly #reached = new Set<(member: RouteMember | null) => void>();
   #member: Upstream | null = null;
   #backend: Socket | null = null;
@@ -51,13 +51,13 @@ export class Stream implements Open {
     };
     this.#from = mayBeOwn ? null : this.#ends.client.address;
     this.#placement = this.#from === null ? null : route.share.stream(this.#from);
-    this.#waiter = new Waiter(route, this.#guard, this.#placement);
+    this.#waiter = new Waiter(route, this.#barrier, this.#placement);
     this.#passes = passed?.passes ?? 0;
     this.#proxyProtocol = proxyProtocol;
     client.on('error', () => undefined); // `close` follows.
     client.once(
       'close',
-      this.#guard(() => {
+      this.#barrier(() => {
         this.#waiter.abandon();
         this.#end();
       }),
@@ -79,7 +79,7 @@ export class Stream implements Open {
   }
 
   begin(): void {
-    this.#guard(() => this.#dispatch())();
+    this.#barrier(() => this.#dispatch())();
   }
 
   /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
@@ -99,27 +99,27 @@ export class Stream implements Open {
   #forward(): void {
     const member = this.#placement?.candidate ?? this.#route.pick(this.#passes, this.#from);
     if (typeof member === 'string') return this.#refuse(member);
-    const unreachable = this.#guard(({ code }: NodeJS.ErrnoException) => this.#unreachable(member, code));
+    const unreachable = this.#barrier(({ code }: NodeJS.ErrnoException) => this.#unreachable(member, code));
     const join = (): void => {
       backend.off('error', unreachable);
       this.#join(backend);
     };
-    const backend = member.stream(this.#ends, this.#guard(join)).once('error', unreachable);
+    const backend = member.stream(this.#ends, this.#barrier(join)).once('error', unreachable);
     this.#member = member;
     this.#backend = backend;
     member.begin(this);
   }
 
   silenced(): void {
-    if (this.#tunnel === null) this.#guard(() => this.#refuse('request-home-unreachable'))();
+    if (this.#tunnel === null) this.#barrier(() => this.#refuse('request-home-unreachable'))();
   }
 
   notice(): void {
-    this.#guard(() => this.#tunnel?.notice())();
+    this.#barrier(() => this.#tunnel?.notice())();
   }
 
   cut(): void {
-    this.#guard(() => (this.#tunnel === null ? this.#refuse('request-cut-at-drain') : this.#tunnel.cut()))();
+    this.#barrier(() => (this.#tunnel === null ? this.#refuse('request-cut-at-drain') : this.#tunnel.cut()))();
   }
 
   #join(backend: Socket): void {
@@ -133,7 +133,7 @@ export class Stream implements Open {
       backend,
       speaks: 'anything',
       idleMs,
-      ended: this.#guard(() => this.#end()),
+      ended: this.#barrier(() => this.#end()),
       faulted: (error) => this.#route.faulted(error),
     });
     this.#placement?.answered(CONNECTED);

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { writePiece } from '../http/writer.ts';
+import { faultBarrier } from './fault-barrier.ts';
 import { Frames, GOING_AWAY } from './frames.ts';
-import { guardedBy } from './guard.ts';
 
 export interface TunnelEnds {
   readonly client: Socket;
@@ -32,7 +32,7 @@ export class Tunnel {
   #muted = false;
 
   constructor({ client, backend, early, speaks, idleMs, ended, faulted }: TunnelEnds) {
-    const guard = guardedBy((error) => {
+    const barrier = faultBarrier((error) => {
       this.cut();
       faulted(error);
     });
@@ -46,13 +46,13 @@ export class Tunnel {
     };
     backend.on(
       'data',
-      guard((chunk: Buffer) => this.#toClient(chunk)),
+      barrier((chunk: Buffer) => this.#toClient(chunk)),
     );
-    client.on('data', guard(toBackend));
+    client.on('data', barrier(toBackend));
     backend.on('drain', () => client.resume());
     client.on('drain', () => backend.resume());
     let open = 2;
-    const closed = guard((other: Socket): void => {
+    const closed = barrier((other: Socket): void => {
       // What the other side is still to be sent goes out when it has nothing more to say; else it is over at once.
       if (!(other.readableEnded && other.writableEnded)) other.destroy();
       open--;
@@ -67,7 +67,7 @@ export class Tunnel {
       else one.once('close', () => closed(other));
       one.on('end', () => other.end()).resume();
     }
-    guard(() => {
+    barrier(() => {
       if (early !== undefined && early.fromClient.length > 0) toBackend(early.fromClient);
       if (early !== undefined && early.fromBackend.length > 0) this.#toClient(early.fromBackend);
       if (client.readableEnded) backend.end();

@@ -1,6 +1,6 @@
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import type { FaultBarrier } from './guard.ts';
+import type { FaultBarrier } from './fault-barrier.ts';
 import type { Placement } from './placement.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Waiting } from './waiting-line.ts';
@@ -20,7 +20,7 @@ export interface WaitOptions {
  */
 export class Waiter {
   readonly #route: ServingRoute;
-  readonly #guard: FaultBarrier;
+  readonly #barrier: FaultBarrier;
   readonly #placement: Placement | null;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
@@ -28,9 +28,9 @@ export class Waiter {
   #countLimit = 0;
   #heldSinceMs: number | null = null;
 
-  constructor(route: ServingRoute, guard: FaultBarrier, placement: Placement | null) {
+  constructor(route: ServingRoute, barrier: FaultBarrier, placement: Placement | null) {
     this.#route = route;
-    this.#guard = guard;
+    this.#barrier = barrier;
     this.#placement = placement;
   }
 
@@ -60,7 +60,7 @@ export class Waiter {
       awaits,
       bytes,
       withinMs: Math.min(withinMs, this.leftMs),
-      depart: this.#guard((departure, waitedMs) => {
+      depart: this.#barrier((departure, waitedMs) => {
         this.#waiting = null;
         this.#waitedMs += waitedMs;
         if (awaits === 'switch') this.#route.counts.waited(this.#waitedMs);

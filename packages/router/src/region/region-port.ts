@@ -85,7 +85,7 @@ export class RegionPort {
 
   #accept(socket: Socket): void {
     readLine(socket.on('error', ignore), openingSchema, LIMITS.handshakeMs, this.#surroundings.timers, (reply) =>
-      this.#connections.guarded(socket, () => ('said' in reply ? this.#open(socket, reply.said) : socket.destroy())),
+      this.#connections.contained(socket, () => ('said' in reply ? this.#open(socket, reply.said) : socket.destroy())),
     );
   }
 

@@ -31,7 +31,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'contract-breaking': 'these courses have no contracts; contracts.test.ts reaches it',
   'contract-uncomparable': 'these courses have no contracts; contracts.test.ts reaches it',
   'disk-full': 'the simulated world has no disk to look at; tests/e2e/disk-full.test.ts fills one',
-  'home-unknown': 'these courses have no region; guard.test.ts reaches it',
+  'home-unknown': 'these courses have no region; claim-checks.test.ts reaches it',
   'move-interrupted': 'the answer to an arrival; moves.test.ts reaches it',
   'region-missing': 'these courses have no region; moves.test.ts reaches it',
   'region-trouble': 'the daemon reports it; moves.test.ts reaches it',

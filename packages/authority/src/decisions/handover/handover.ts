@@ -9,7 +9,7 @@ import { admit, checkLeaseAndRoute, recordPhases } from './admission.ts';
 import { startCompanions, stopCompanions } from './companions.ts';
 import { moveLease, stopIncumbentWrites } from './fence.ts';
 import { awaitActive, awaitReady, grant, observeRoute, passGate, publishRoute } from './granted.ts';
-import { checkDeadline, checkLeaseRow } from './guards.ts';
+import { checkDeadline, checkLeaseRow } from './handover-checks.ts';
 import type { HandoverContext } from './progress.ts';
 import { holdRoute, keepHolding } from './route-hold.ts';
 import { recover, runSuccessor } from './successor.ts';

@@ -66,7 +66,7 @@ export class TargetActor {
 
   /** A deployment is about to change the graph. */
   get atDoor(): boolean {
-    return isAtDoor(this.head);
+    return isReadyToLaunch(this.head);
   }
 
   /** Creates the run of a new restart immediately, from the records just written. */
@@ -173,7 +173,7 @@ export class TargetActor {
       this.#awake = false;
       try {
         if (this.#stale) await this.load();
-        if (!this.#stale && isAtDoor(this.head)) await this.restarts.turn();
+        if (!this.#stale && isReadyToLaunch(this.head)) await this.restarts.turn();
         for (const run of this.#inOrder()) await this.#turn(run);
         if (!this.#stale) await this.restarts.turn();
         const takingOff = this.#stale ? null : this.#core.releases?.takeOffs.turn(this);
@@ -259,7 +259,8 @@ export class TargetActor {
     if (isBusy || this.record === null) return;
     const { shown } = this.#firstWrites;
     const evidence = await gather(this.#core, run, this.record.value, shown, this.restarts.waits, this.runs);
-    if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
+    if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.registry.barred)
+      return this.#again();
     if (evidence.machine !== this.#core.machines?.of(this.target)?.evidence) return this.#again();
     const decision = this.#core.decide(run.tx, evidence);
     this.#publisher.reached(run, decision, evidence.now);
@@ -278,7 +279,7 @@ export class TargetActor {
    * (I4). A stop also waits, because whatever continuity is still minting or publishing would outlive it.
    */
   #waitsForContinuity({ tx }: TransactionRun): boolean {
-    return (isAtDoor(tx) || tx.state.phase === 'stopping') && this.restarts.effects.busy;
+    return (isReadyToLaunch(tx) || tx.state.phase === 'stopping') && this.restarts.effects.busy;
   }
 
   #again(): void {
@@ -290,17 +291,17 @@ export class TargetActor {
     if (record === null) return;
     const now = moment(this.#core.ports.clock);
     const applied = applyPersist(run.tx, record.value, decision, now);
-    const book = this.#core.releases?.book;
-    const { requires = [], first = [], creations = [] } = book?.termsOf(run.tx, applied.tx, evidence) ?? {};
+    const registry = this.#core.releases?.registry;
+    const { requires = [], first = [], creations = [] } = registry?.termsOf(run.tx, applied.tx, evidence) ?? {};
     const mutations = [...mutationsOf(decision, applied, run.generation, record.generation), ...creations];
     const result = await this.#core.journal.commit(mutations, applied.history, { requires });
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') {
       this.#stale = true;
-      await book?.conflicted(result.key);
+      await registry?.conflicted(result.key);
       return this.#again();
     }
-    book?.created(first, result.generations);
+    registry?.created(first, result.generations);
     const before = run.tx;
     if (wantsMore(before, applied.tx)) run.dropReadings();
     // The target's previous owner may have changed what the other runs had read.
@@ -359,7 +360,8 @@ export class TargetActor {
 }
 
 /** True if the release is built and the transaction is about to change the graph. */
-const isAtDoor = (tx: TransactionRecord | null): boolean => tx?.state.phase === 'sealed' && tx.state.subject !== null;
+const isReadyToLaunch = (tx: TransactionRecord | null): boolean =>
+  tx?.state.phase === 'sealed' && tx.state.subject !== null;
 
 /** The transactions that have a run: the restart, the head of the queue, and those that still drain. */
 const atWork = ({ restart, queue, draining }: TargetRecord): readonly string[] =>

@@ -211,7 +211,7 @@ export class RestartController {
       machine: hearing?.evidence,
       capabilities: capabilitiesFor(ports, target.target),
       home: ports.home?.standing(target.target),
-      barred: this.#core.releases?.book.barred,
+      barred: this.#core.releases?.registry.barred,
       fresh: { activation: ports.ids.fresh('act'), transaction: ports.ids.fresh('tx') },
       target,
       record: this.#record?.value ?? noContinuity(this.#host.target),
@@ -296,15 +296,15 @@ export class RestartController {
       if (activation !== null) mutations.push(put('activation', activation.activation, activation, 'absent'));
     }
     const build = begin === null ? undefined : onDuty(held.value)?.build;
-    const book = this.#core.releases?.book;
+    const registry = this.#core.releases?.registry;
     const result = await this.#core.journal.commit(
       mutations,
       continuityHistory(held.value, this.#record?.value ?? null, record, begin, e.now),
-      book === undefined || build === undefined ? {} : { requires: [book.required(build)] },
+      registry === undefined || build === undefined ? {} : { requires: [registry.required(build)] },
     );
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') {
-      await book?.conflicted(result.key);
+      await registry?.conflicted(result.key);
       this.#loaded = false;
       this.#host.invalidate();
       return false;

@@ -13,7 +13,8 @@ export function standingOf(core: EngineCore, record: TargetRecord): TargetRecord
   const { target, admitted, stranded, takenBy, restart, cut } = record;
   if (admitted === null || stranded !== null || takenBy !== null || restart !== null) return null;
   const { ports, library, releases, machines } = core;
-  if (cut || isStoppedByRestore(record) || isRevoked({ barred: releases?.book.barred }, admitted.build)) return null;
+  if (cut || isStoppedByRestore(record) || isRevoked({ barred: releases?.registry.barred }, admitted.build))
+    return null;
   if (whyNotClaimed(target, ports.home?.standing(target), library.planAtHand(admitted.plan)) !== null) return null;
   const machine = machines?.of(target);
   if (machine?.isHeard === false) return null;

@@ -12,12 +12,12 @@ import {
 } from '../../records/batch.ts';
 import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { type IntakeContext, repeated, roleOf } from '../intake/intake.ts';
-import { guardsOf, whyChanged } from '../intake/preconditions.ts';
+import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import { put } from '../journal.ts';
 import type { BatchAsking, BatchOrder } from './batches-api.ts';
 
-const digestOf = ({ request, actor, tenant, guarded }: BatchAsking): BatchRecord['asked'] =>
-  digestJson({ request, by: roleOf(actor), tenant, ...(guarded && { expect: guarded.expect }) });
+const digestOf = ({ request, actor, tenant, conditional }: BatchAsking): BatchRecord['asked'] =>
+  digestJson({ request, by: roleOf(actor), tenant, ...(conditional && { expect: conditional.expect }) });
 
 export const repeatedBatch = (known: BatchRecord, asking: BatchAsking): Outcome<BatchRecord> =>
   known.asked === digestOf(asking)
@@ -40,7 +40,7 @@ export async function takeInBatch(
     const record = order.schedule === undefined ? undefined : await journal.read('target', entry.target);
     entries.push(record === undefined ? entry : { ...entry, served: servedCommits(record?.value ?? null) });
   }
-  const { operationId: operation, guarded } = asking;
+  const { operationId: operation, conditional } = asking;
   const [id, by, at] = [batchIdOf(operation), requesterIn(asking), moment(ports.clock)];
   const asked = digestOf(asking);
   const value: BatchRecord = { schema: 'idunn.batch/v1', id, operation, ...by, asked, at, ...order, entries };
@@ -50,10 +50,10 @@ export async function takeInBatch(
   const result = await journal.commit(
     [put('batch', id, value, 'absent'), ...pruned.map((one) => put('batch', one.id, null))],
     [askedEntry(by, { kind, subject: id, atMs: at.wallMs, body })],
-    guarded && guardsOf(guarded, 'desired', guarded.target),
+    conditional && conditionsOf(conditional, 'desired', conditional.target),
   );
   if (result.kind === 'committed') return ok(value);
-  const changed = guarded && (await whyChanged(journal, guarded.expect, 'desired', guarded.target));
+  const changed = conditional && (await whyChanged(journal, conditional.expect, 'desired', conditional.target));
   return refused(changed ?? refusal('intake-uncertain', `The record store did not confirm ${id}.`));
 }
 

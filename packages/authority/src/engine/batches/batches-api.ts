@@ -8,7 +8,7 @@ export type BatchAsking = Requester & {
   readonly operationId: string;
   readonly request: Json;
   /** Set for a batch that names one target, and may deploy its providers or wait for a scheduled time. */
-  readonly guarded?: { readonly target: string; readonly expect: Preconditions };
+  readonly conditional?: { readonly target: string; readonly expect: Preconditions };
 };
 
 /** The request after resolution against the graph, the sources and the clock. */

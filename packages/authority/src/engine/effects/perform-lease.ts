@@ -8,7 +8,7 @@ import { type Performing, planOf, unfit } from './performing.ts';
 const ECHO_MS = 1_000;
 
 /** Performs the effects that use the lease connection. */
-export async function speak(
+export async function performChannel(
   context: Performing,
   effect:
     | EffectOf<'open-channel'>

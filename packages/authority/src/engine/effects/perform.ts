@@ -8,12 +8,12 @@ import { Journal } from '../journal.ts';
 import { erase } from '../removal/erase.ts';
 import { share } from '../rollout/rollout-ports.ts';
 import { eraseSites, performSite } from '../site/perform-site.ts';
-import { isGuarded, type StateQuestions } from '../state/state-questions.ts';
+import { isChecked, type StateQuestions } from '../state/state-questions.ts';
 import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { compareContracts } from './perform-contracts.ts';
 import { awaitRequests, holdRoute } from './perform-hold.ts';
-import { confirm, lease, speak } from './perform-lease.ts';
+import { confirm, lease, performChannel } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 
@@ -23,7 +23,7 @@ const LAST_LINES = 20;
 /** Performs one effect. If a driver throws, returns its message as `driver-fault` and infers nothing else. */
 export async function perform(context: Performing, effect: Effect, states?: StateQuestions): Promise<Outcome<unknown>> {
   try {
-    const gone = states !== undefined && isGuarded(effect) ? await states.before(context.target, effect) : null;
+    const gone = states !== undefined && isChecked(effect) ? await states.before(context.target, effect) : null;
     if (gone !== null) return refused(gone);
     if (effect.kind !== 'replace-state' || states === undefined) return await carryOut(context, effect);
     return await replaceKnownState(context, effect, states);
@@ -116,7 +116,9 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'retire-spare': {
       const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
-      return spare === null ? ok('retired') : handle(context, { kind: 'retire', activation: spare.activation });
+      return spare === null
+        ? ok('retired')
+        : performWorkload(context, { kind: 'retire', activation: spare.activation });
     }
     case 'read-freeze': {
       const plan = effect.plan === null ? null : await context.library.anyPlan(effect.plan);
@@ -147,19 +149,19 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'publish-activation':
     case 'demote':
     case 'withdraw-expected':
-      return inform(context, effect);
+      return performObserver(context, effect);
     case 'mint':
     case 'start':
     case 'observe-process':
     case 'end-process':
     case 'retire':
-      return handle(context, effect);
+      return performWorkload(context, effect);
     case 'open-channel':
     case 'echo':
     case 'relinquish':
     case 'withdraw':
     case 'grant':
-      return speak(context, effect);
+      return performChannel(context, effect);
     case 'mark-state':
       return machine.lease.mark?.(effect.state, effect.marking) ?? ok(null);
     case 'prepare-lease':
@@ -172,7 +174,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
 }
 
 /** Performs the effects that publish facts about an incarnation to the observer. */
-async function inform(
+async function performObserver(
   { ports, library, target }: Performing,
   effect:
     | EffectOf<'publish-expected'>
@@ -197,7 +199,7 @@ async function inform(
 }
 
 /** Performs the effects that use the workload driver. */
-async function handle(
+async function performWorkload(
   context: Performing,
   effect:
     | EffectOf<'mint'>

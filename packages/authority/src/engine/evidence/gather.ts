@@ -66,7 +66,7 @@ export async function gather(
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),
-    barred: core.releases?.book.barred,
+    barred: core.releases?.registry.barred,
     fresh: core.fresh(),
     target,
     plans,

@@ -32,12 +32,12 @@ function bench() {
     await life.begin();
     const core = {
       ports: { links, timers: incidents.time },
-      incidents: life.book,
+      incidents: life.registry,
       stopped: false,
     } as unknown as EngineCore;
     const watch = new LinkWatch(core, () => observed);
     watch.start(booted);
-    const open = (): string[] => life.book.all().map(({ subject, code }) => `${subject} ${code}`);
+    const open = (): string[] => life.registry.all().map(({ subject, code }) => `${subject} ${code}`);
     return { ...links, life, watch, open };
   }
   const observe = (is: boolean): void => {
@@ -60,7 +60,7 @@ for (const helper of ['observer', 'router', 'attendant'] as const satisfies Help
     assert.deepEqual(told, []);
     links[helper].say(DOWN);
     await pass(1_500);
-    assert.deepEqual([open(), life.book.all()[0]?.detail], [[`_fleet ${code}`], 'connect ECONNREFUSED']);
+    assert.deepEqual([open(), life.registry.all()[0]?.detail], [[`_fleet ${code}`], 'connect ECONNREFUSED']);
     links[helper].say(UP);
     await pass(4_000);
     assert.deepEqual([open(), told], [[], [`opened ${code}`, `closed ${code}`]]);

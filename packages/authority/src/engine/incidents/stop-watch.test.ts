@@ -87,16 +87,16 @@ async function bench(t: TestContext) {
         },
       },
     } as unknown as EngineCore;
-    const book = new StopWatch(core, (target) => {
+    const registry = new StopWatch(core, (target) => {
       changed.push(target);
       happened();
     });
-    book.start();
+    registry.start();
     const running = {
-      removing: (target: string, actor: string) => book.removing(target, actor),
+      removing: (target: string, actor: string) => registry.removing(target, actor),
       stop: () => {
         over = true;
-        return book.stop();
+        return registry.stop();
       },
     };
     daemons.push(running);
@@ -211,11 +211,11 @@ test('F27: a stop whose record was written unheard is told to whoever waits all 
 
 test('a stop that a removal deletes is entered under who asked for that, and no later one', async (t) => {
   const { state, daemon, entries, until, write, changed } = await bench(t);
-  const book = daemon();
+  const registry = daemon();
   for (const [round, actor] of ['login:bo', 'unknown'].entries()) {
     await write('hold', 'app', 'clear');
     await until(() => changed.length === 2 * round + 1);
-    if (round === 0) book.removing('app', actor);
+    if (round === 0) registry.removing('app', actor);
     await rm(stopFile(state, 'hold', 'app'));
     await until(() => changed.length === 2 * round + 2);
     const last = (await entries(2 * round + 2)).at(-1);

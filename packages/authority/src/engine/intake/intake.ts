@@ -15,7 +15,7 @@ import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../
 import { isInStages, newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from '../api.ts';
 import { type Journal, put, type Versioned } from '../journal.ts';
-import { guardsOf, whyChanged } from './preconditions.ts';
+import { conditionsOf, whyChanged } from './preconditions.ts';
 
 /** Maximum attempts before intake refuses a command that keeps conflicting with the engine's own commits. */
 export const INTAKE_ATTEMPTS = 32;
@@ -134,7 +134,7 @@ export async function answerIfChanged(
 }
 
 /** The precondition fields of an operation's record, including the generation that results from a successful commit. */
-export function guardedBy(
+export function preconditionsOf(
   { expect }: WithPreconditions,
   writesDesired: boolean,
 ): Pick<OperationRecord, 'expect' | 'result'> {
@@ -168,7 +168,7 @@ async function accept(
     target: command.target,
     ...by,
     request,
-    ...guardedBy(command, writesDesired),
+    ...preconditionsOf(command, writesDesired),
     transaction: tx.id,
     ahead: await aheadOf(journal, target),
     at: now,
@@ -197,7 +197,7 @@ async function accept(
   }
   const body = { transaction: tx.id, operation: command.operationId, request, ...expectIn(command) };
   const entry = askedEntry(by, { kind: 'command.accepted', subject: command.target, atMs: now.wallMs, body });
-  const result = await journal.commit(mutations, [entry], guardsOf(command, 'desired', command.target));
+  const result = await journal.commit(mutations, [entry], conditionsOf(command, 'desired', command.target));
   switch (result.kind) {
     case 'committed':
       return ok(receiptOf(operation, result.generations[0] ?? result.stateVersion, false));

@@ -1,12 +1,13 @@
-import { type BatchGuards, type Refusal, refusal } from '@idunn/kernel';
+import { type BatchConditions, type Refusal, refusal } from '@idunn/kernel';
 import { type KindName, keyOf } from '../../records/kinds.ts';
 import type { Preconditions, WithPreconditions } from '../../records/preconditions.ts';
 import type { Journal } from '../journal.ts';
 
 /**
- * The guards of the commit that accepts a command. `kind` and `id` name the record whose generation the requester saw.
+ * The conditions of the commit that accepts a command. `kind` and `id` name the record whose generation the requester
+ * saw.
  */
-export function guardsOf({ expect }: WithPreconditions, kind: KindName, id: string): BatchGuards {
+export function conditionsOf({ expect }: WithPreconditions, kind: KindName, id: string): BatchConditions {
   if (expect === undefined) return {};
   const generation = expect.generation === 0 ? 'absent' : expect.generation;
   return { atStateVersion: expect.stateVersion, requires: [{ key: keyOf(kind, id), generation }] };
@@ -14,7 +15,7 @@ export function guardsOf({ expect }: WithPreconditions, kind: KindName, id: stri
 
 /**
  * Why the preconditions fail now. This read only supplies the refusal's text: the commit enforces them through
- * `guardsOf`. Check for a receipt afterwards, because a concurrent duplicate of this command may have caused the
+ * `conditionsOf`. Check for a receipt afterwards, because a concurrent duplicate of this command may have caused the
  * change.
  */
 export async function whyChanged(

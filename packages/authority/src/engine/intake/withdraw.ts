@@ -13,14 +13,14 @@ import type { OperationReceipt, TransactionResult, Withdrawal } from '../api.ts'
 import { put, type Versioned } from '../journal.ts';
 import {
   answerIfChanged,
-  guardedBy,
   INTAKE_ATTEMPTS,
   type IntakeContext,
   noReceipt,
+  preconditionsOf,
   receiptOf,
   repeated,
 } from './intake.ts';
-import { guardsOf } from './preconditions.ts';
+import { conditionsOf } from './preconditions.ts';
 
 export interface Withdrawn {
   readonly receipt: OperationReceipt;
@@ -63,7 +63,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       target,
       ...by,
       request,
-      ...guardedBy(command, false),
+      ...preconditionsOf(command, false),
       transaction,
       ahead: [],
       at: now,
@@ -83,8 +83,8 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
     ];
     const body = { transaction, operation: operationId, request, ...expectIn(command) };
     const accepted = askedEntry(by, { kind: 'command.accepted', subject: target, atMs: now.wallMs, body });
-    const guards = guardsOf(command, 'desired', targetOf(target));
-    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])], guards);
+    const conditions = conditionsOf(command, 'desired', targetOf(target));
+    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])], conditions);
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') {
       const receipt = receiptOf(operation, result.generations[0] ?? result.stateVersion, false);

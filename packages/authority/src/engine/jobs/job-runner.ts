@@ -94,7 +94,7 @@ export class JobRunner {
       const { starts } = decision;
       // The build may have been revoked while the plan was loading.
       if (starts !== null && admitted !== this.#actor.standing) continue;
-      const required = starts === null || admitted === null ? undefined : releases?.book.required(admitted.build);
+      const required = starts === null || admitted === null ? undefined : releases?.registry.required(admitted.build);
       await this.#persist(decision.states, decision.history, required === undefined ? [] : [required]);
       const running = decision.states.find(({ job }) => job === starts?.id)?.running;
       if (starts && running && admitted && plan) this.#processes.start(starts, running, admitted, plan);

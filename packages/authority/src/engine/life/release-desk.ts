@@ -6,7 +6,7 @@ import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { WHOLE_FLEET } from '../../stops/record.ts';
 import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
-import { guardsOf, whyChanged } from '../intake/preconditions.ts';
+import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import type { Versioned } from '../journal.ts';
 import { ReleaseRegistry } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
@@ -22,7 +22,7 @@ const PAUSE_MS = 500;
  * revoked, a turn costs nothing.
  */
 export class ReleaseDesk implements ReleasesApi {
-  readonly book: ReleaseRegistry;
+  readonly registry: ReleaseRegistry;
   readonly takeOffs: TakeOffs;
   readonly #at: LifeContext;
   readonly #started = Promise.withResolvers<void>();
@@ -35,14 +35,14 @@ export class ReleaseDesk implements ReleasesApi {
    */
   readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
 
-  constructor(around: Omit<LifeContext, 'book'>) {
-    this.book = new ReleaseRegistry(around.core, (build) => this.#changed(build));
-    this.#at = { ...around, book: this.book };
-    this.takeOffs = new TakeOffs(around.core, this.book);
+  constructor(around: Omit<LifeContext, 'registry'>) {
+    this.registry = new ReleaseRegistry(around.core, (build) => this.#changed(build));
+    this.#at = { ...around, registry: this.registry };
+    this.takeOffs = new TakeOffs(around.core, this.registry);
   }
 
   get barred(): BarredBuilds | undefined {
-    return this.book.barred;
+    return this.registry.barred;
   }
 
   /**
@@ -53,7 +53,7 @@ export class ReleaseDesk implements ReleasesApi {
     const { core, actors } = this.#at;
     const targets = [...actors.values()].flatMap(({ record }) => record?.value ?? []);
     const used = targets.flatMap((target) => [...servedBy(target), ...retainedBy(target)]);
-    this.#inTurn(() => this.book.add(used)).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
+    this.#inTurn(() => this.registry.add(used)).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     this.#started.resolve();
     for (const { build, replacing } of Object.values(this.barred ?? {})) if (replacing) this.#look(build);
   }
@@ -69,7 +69,7 @@ export class ReleaseDesk implements ReleasesApi {
 
   permit(build: Digest): ReturnType<ReleasesApi['permit']> {
     const why = whyNotPermitted(this, build, 'restart');
-    return why === null ? ok(this.book.required(build)) : refused(why);
+    return why === null ? ok(this.registry.required(build)) : refused(why);
   }
 
   takeOff(...[target, wish]: Parameters<ReleasesApi['takeOff']>): void {
@@ -81,7 +81,7 @@ export class ReleaseDesk implements ReleasesApi {
     await this.#work;
     const holdings = holdingsOf(this.#at.actors);
     return [...new Set([...holdings.keys(), ...(Object.keys(this.barred ?? {}) as Digest[])])]
-      .flatMap((build) => this.book.get(build) ?? [])
+      .flatMap((build) => this.registry.get(build) ?? [])
       .sort((a, b) => b.generation - a.generation)
       .map((held) => releaseView({ ...this.#at, barred: this.barred }, held, holdings.get(held.value.build) ?? []));
   }
@@ -100,7 +100,7 @@ export class ReleaseDesk implements ReleasesApi {
     const over = Promise.withResolvers<'over'>();
     const cancel = core.ports.timers.after(withinMs, () => over.resolve('over'));
     for (let isOver = false; ; ) {
-      const view = this.#view(this.book.get(found.value.value.build) ?? found.value);
+      const view = this.#view(this.registry.get(found.value.value.build) ?? found.value);
       if (isOver || this.#isEnding || isSettled(view)) {
         cancel();
         return ok(view);
@@ -135,20 +135,23 @@ export class ReleaseDesk implements ReleasesApi {
     const next = changeLife(found.value.value, command, fresh);
     if (!next.ok) return next;
     if (next.value === found.value.value) {
-      await this.book.copy(build);
+      await this.registry.copy(build);
       return ok({ ...view, changed: false });
     }
     // Delete the revocation's copy first. If it outlived the commit, it would revoke the build again at the next start.
     if (view.state === 'revoked' && next.value.state !== 'revoked') await ports.revocations?.forget(build);
-    const options = { targets: view.uses.map(({ target }) => target), guards: guardsOf(command, 'release', build) };
-    if (!(await this.book.write(next.value, options))) return null;
-    return ok({ ...this.#view(this.book.get(build) ?? found.value), changed: true });
+    const options = {
+      targets: view.uses.map(({ target }) => target),
+      conditions: conditionsOf(command, 'release', build),
+    };
+    if (!(await this.registry.write(next.value, options))) return null;
+    return ok({ ...this.#view(this.registry.get(build) ?? found.value), changed: true });
   }
 
   #find(named: string): Outcome<Versioned<ReleaseRecord>> {
     const prefix = `sha256:${named.replace(/^sha256:/, '')}`;
-    const builds = this.book.builds().filter((build) => build.startsWith(prefix));
-    const held = builds.length === 1 && builds[0] !== undefined ? this.book.get(builds[0]) : null;
+    const builds = this.registry.builds().filter((build) => build.startsWith(prefix));
+    const held = builds.length === 1 && builds[0] !== undefined ? this.registry.get(builds[0]) : null;
     if (held !== null) return ok(held);
     const reason = builds.length === 0 ? `No build begins with ${named}.` : `${named} fits several builds.`;
     return refused(refusal('release-unknown', reason));
@@ -183,7 +186,7 @@ export class ReleaseDesk implements ReleasesApi {
     this.#watched.delete(build);
     if (this.barred?.[build]?.replacing === undefined) return;
     this.#inTurn(async () => {
-      const held = this.book.get(build);
+      const held = this.registry.get(build);
       const view = held === null || core.stopped ? null : this.#view(held);
       if (held === null || view?.replacing !== true) return;
       void this.#watch(view);

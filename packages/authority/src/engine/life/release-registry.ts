@@ -1,5 +1,5 @@
 import {
-  type BatchGuards,
+  type BatchConditions,
   type Digest,
   type HistoryDraft,
   type Mutation,
@@ -123,7 +123,7 @@ export class ReleaseRegistry {
     const { build } = record;
     const mutation = put('release', build, record, this.get(build)?.generation ?? 'absent');
     try {
-      const result = await journal.commit([mutation], this.#historyOf(record, more), more.guards);
+      const result = await journal.commit([mutation], this.#historyOf(record, more), more.conditions);
       if (result.kind === 'committed') this.created([record], result.generations);
       else await this.reread(build);
       return result.kind === 'committed';
@@ -184,7 +184,7 @@ export class ReleaseRegistry {
 interface WriteOptions {
   /** The targets whose history gets the entry. */
   readonly targets?: readonly string[];
-  readonly guards?: BatchGuards;
+  readonly conditions?: BatchConditions;
   /** True if the record was recovered from its copy outside the store. */
   readonly recovered?: true;
 }

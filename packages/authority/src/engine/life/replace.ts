@@ -14,7 +14,7 @@ import type { ReleaseView } from './releases-api.ts';
 
 export interface LifeContext {
   readonly core: EngineCore;
-  readonly book: ReleaseRegistry;
+  readonly registry: ReleaseRegistry;
   readonly actors: Actors;
   readonly submit: EngineApi['submit'];
   readonly rollouts: () => RolloutsApi;
@@ -27,7 +27,7 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
   const targets = uses.map(({ target }) => target);
   const serving = uses.filter(({ role }) => role === 'serves');
   if (serving.length === 0) {
-    await at.book.write(withState(record, 'revoked', record, moment(at.core.ports.clock)), { targets });
+    await at.registry.write(withState(record, 'revoked', record, moment(at.core.ports.clock)), { targets });
     return;
   }
   for (const { target } of serving) {
@@ -38,14 +38,14 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
     // Put the cause's remedy last, because it may end in a command to paste.
     const remedy = `Revoke now with --stop, or again after this step. ${why.remedy}`;
     const failure = refusal('release-not-replaced', reason, { remedy });
-    await at.book.write({ ...record, replacing: { ...replacing, failure } }, { targets });
+    await at.registry.write({ ...record, replacing: { ...replacing, failure } }, { targets });
     return;
   }
 }
 
 /** Why the build cannot be replaced on the target, or `null` while replacement is still possible. */
 async function replaceOn(
-  { core: { journal }, book, actors, submit, rollouts }: LifeContext,
+  { core: { journal }, registry, actors, submit, rollouts }: LifeContext,
   target: string,
   build: Digest,
   by: Requester & { readonly operationId: string },
@@ -65,7 +65,7 @@ async function replaceOn(
     await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
     return null;
   }
-  const next = replacementFor(actor.record.value, build, book.barred);
+  const next = replacementFor(actor.record.value, build, registry.barred);
   if (next === null) return refusal('nothing-to-roll-back', 'No other build is retained and admitted.');
   const taken = await submit({ ...by, kind: 'rollback', target, to: next.release });
   if (!taken.ok && taken.refusal.code === 'intake-uncertain') throw new Error(taken.refusal.reason);

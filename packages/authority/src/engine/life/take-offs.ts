@@ -29,14 +29,14 @@ type Wish = Requester & { readonly plan: Digest };
  */
 export class TakeOffs {
   readonly #core: LifeCore;
-  readonly #book: ReleaseRegistry;
+  readonly #registry: ReleaseRegistry;
   readonly #wishes = new Map<string, Wish>();
   /** Targets that have a `release-revoked` incident. */
   readonly #reported = new Set<string>();
 
-  constructor(core: LifeCore, book: ReleaseRegistry) {
+  constructor(core: LifeCore, registry: ReleaseRegistry) {
     this.#core = core;
-    this.#book = book;
+    this.#registry = registry;
   }
 
   wish(target: string, wish: Wish | null): void {
@@ -55,7 +55,7 @@ export class TakeOffs {
     if (machine?.standing === 'destroyed' && onDuty(held.value) !== null) {
       return this.#begin(actor, held, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
     }
-    if (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0) return null;
+    if (this.#registry.barred === undefined && this.#wishes.size + this.#reported.size === 0) return null;
     const served = servedBy(held.value);
     const revoked = served.map(({ build }) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
@@ -68,7 +68,7 @@ export class TakeOffs {
   }
 
   #revoked(build: Digest | undefined): ReleaseRecord | null {
-    const record = build === undefined ? undefined : this.#book.barred?.[build];
+    const record = build === undefined ? undefined : this.#registry.barred?.[build];
     return record?.state === 'revoked' ? record : null;
   }
 

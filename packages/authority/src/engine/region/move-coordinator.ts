@@ -59,7 +59,7 @@ export class MoveCoordinator implements MovesApi {
       if (!sealed.ok) return sealed;
       try {
         const prepared = await prepareArrival(this.#core.reader, target, sealed.value);
-        if (prepared.ok) await this.#core.releases?.book.add([prepared.value]);
+        if (prepared.ok) await this.#core.releases?.registry.add([prepared.value]);
         return prepared;
       } finally {
         this.#actorOf(target).invalidate();
@@ -70,7 +70,7 @@ export class MoveCoordinator implements MovesApi {
   async stage(target: string, subject: Deployable): Promise<Outcome<'staged'>> {
     const { ports, library, journal, releases } = this.#core;
     // The home must not end its program for an arrival that this machine would refuse.
-    const revoked = whyNotPermitted({ barred: releases?.book.barred }, subject.build, 'restart');
+    const revoked = whyNotPermitted({ barred: releases?.registry.barred }, subject.build, 'restart');
     if (revoked !== null) return refused(revoked);
     const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
     // Start the lease driver's thread and the attendant now, so that they do not add to the downtime of the move.

@@ -33,7 +33,7 @@ export async function recordCollected(
   sealed: SealedRelease | null,
 ): Promise<boolean> {
   // Keep the files of a revoked build as evidence.
-  if (sealed !== null && isRevoked({ barred: core.releases?.book.barred }, sealed.build)) return false;
+  if (sealed !== null && isRevoked({ barred: core.releases?.registry.barred }, sealed.build)) return false;
   const body = { release, build: sealed?.build ?? null, commit: sealed?.revision ?? null };
   const about = { kind: 'release.collected', subject: sealed?.target ?? WHOLE_FLEET, actor: 'idunn', tenant: 'local' };
   const result = await core.journal.commit([], [{ ...about, atMs: core.ports.clock.wallMs(), body }]);

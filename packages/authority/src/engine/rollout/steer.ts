@@ -9,8 +9,8 @@ import { askedEntry, requesterIn } from '../../records/requester.ts';
 import type { RolloutRecord, SteerRequest } from '../../records/rollout.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { EngineCore } from '../core.ts';
-import { guardedBy, INTAKE_ATTEMPTS, noReceipt, repeated } from '../intake/intake.ts';
-import { guardsOf, whyChanged } from '../intake/preconditions.ts';
+import { INTAKE_ATTEMPTS, noReceipt, preconditionsOf, repeated } from '../intake/intake.ts';
+import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import { put, type Versioned } from '../journal.ts';
 import { isoAt } from '../show.ts';
 import type { Steering, SteeringReceipt } from './rollouts-api.ts';
@@ -61,7 +61,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
       transaction,
       ahead: [],
       at,
-      ...guardedBy(asked, false),
+      ...preconditionsOf(asked, false),
     };
     const withdrawal = verb === 'abort' ? { kind: 'cancel' as const, operation: operationId, ...by, at } : null;
     const kept = withReceipt(receipts?.value ?? noReceipts(target), operationId);
@@ -77,7 +77,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const isNews = changed !== null && verb !== 'advance';
     const lines = [accepted, ...(isNews ? [changeEntry(changed)] : [])];
     const history = lines.map((line) => askedEntry(by, { ...line, subject: target, atMs: at.wallMs }));
-    const result = await journal.commit(mutations, history, guardsOf(asked, 'desired', target));
+    const result = await journal.commit(mutations, history, conditionsOf(asked, 'desired', target));
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'conflict') continue;
     if (isNews) {

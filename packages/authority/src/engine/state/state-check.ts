@@ -9,7 +9,7 @@ import type { LeasePort, StateSight } from '../../ports/lease-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { type EngineCore, readOn } from '../core.ts';
-import type { GuardedEffect, StateQuestions } from './state-questions.ts';
+import type { CheckedEffect, StateQuestions } from './state-questions.ts';
 
 interface StateFinding extends StateEvidence {
   /** Why the state root could not be read. */
@@ -35,7 +35,7 @@ export class StateCheck implements StateQuestions {
     this.#actors = actors;
   }
 
-  async before(target: string, effect: GuardedEffect): Promise<Refusal | null> {
+  async before(target: string, effect: CheckedEffect): Promise<Refusal | null> {
     const state = await this.#usedBy(target, effect);
     return state === null ? null : refusalOf(state, await this.look(target, state, effect.kind));
   }
@@ -108,7 +108,7 @@ export class StateCheck implements StateQuestions {
     return finding;
   }
 
-  async #usedBy(target: string, effect: GuardedEffect): Promise<StateContract | null> {
+  async #usedBy(target: string, effect: CheckedEffect): Promise<StateContract | null> {
     const stateOf = async (plan: Digest): Promise<StateContract | null> =>
       (await this.#core.library.plan(plan))?.state ?? null;
     if (effect.kind !== 'grant' && effect.kind !== 'publish-route') {

@@ -5,7 +5,7 @@ import type { CommonEvidence, StateEvidence } from '../../decisions/steps/eviden
 import type { TransactionRecord } from '../../records/transaction.ts';
 
 /** The effects that create, copy or open a state, or let a program use it or serve from it. */
-const GUARDED = [
+const CHECKED = [
   'rehearse',
   'rehearse-migration',
   'back-up',
@@ -17,14 +17,14 @@ const GUARDED = [
   'grant',
   'publish-route',
 ] as const satisfies readonly Effect['kind'][];
-export type GuardedEffect = Extract<Effect, { kind: (typeof GUARDED)[number] }>;
+export type CheckedEffect = Extract<Effect, { kind: (typeof CHECKED)[number] }>;
 
-export const isGuarded = (effect: Effect): effect is GuardedEffect => GUARDED.some((kind) => kind === effect.kind);
+export const isChecked = (effect: Effect): effect is CheckedEffect => CHECKED.some((kind) => kind === effect.kind);
 
 /** Checks whether a state root holds the target's known state (I15). */
 export interface StateQuestions {
   /** Why an effect that uses the state must not run, or `null` if it may. */
-  before(target: string, effect: GuardedEffect): Promise<Refusal | null>;
+  before(target: string, effect: CheckedEffect): Promise<Refusal | null>;
   /** Why nothing may copy the state or run a command on it now; `null` if it may. */
   whyNot(target: string, state: StateContract | null): Promise<Refusal | null>;
   /**

@@ -86,20 +86,20 @@ export function incidentBench() {
       told.push(`${event.state} ${event.code}`);
       if (!takes() || !step()) return;
       arrived.push(event);
-      if (step()) book.told(event.incident, event.state);
+      if (step()) registry.told(event.incident, event.state);
     };
     const fresh = (prefix: string): string => `${prefix}-${(ids += 1)}`;
     const ports = { clock: time.clock, timers: time, ids: { fresh } } as unknown as FleetPorts;
-    const book = new IncidentTracker(ports, new Journal(store), hear, (fault) => faults.push(fault), keepsEnds);
+    const registry = new IncidentTracker(ports, new Journal(store), hear, (fault) => faults.push(fault), keepsEnds);
     return {
-      book,
+      registry,
       get died() {
         return dead;
       },
       /** As a daemon begins: what is recorded, and then whatever was not taken. */
       async begin(): Promise<void> {
-        await book.load();
-        for (const event of book.untold()) hear(event);
+        await registry.load();
+        for (const event of registry.untold()) hear(event);
       },
     };
   }

@@ -125,28 +125,32 @@ test('frames that a killed writer left with a commit mark are not copied, but th
   assert.equal((await fulls(1)).length, 1);
 });
 
-test('a log that ends while the daemon is away costs nothing; without the guard, a full copy', needs, async (t) => {
-  const { a, b, fulls } = await region(t);
-  await serve(a);
-  await a.restart(() =>
-    run(a.database, 'INSERT INTO rows VALUES (2); PRAGMA wal_checkpoint; INSERT INTO rows VALUES (3)'),
-  );
-  given(await a.copies.send('shop', 1, null));
-  await a.copied();
-  run(a.database, 'INSERT INTO rows VALUES (4)');
-  await a.copied();
-  await a.killGuard();
-  await a.copied();
-  assert.equal((await fulls(1)).length, 1);
-  await a.restart(async () => {
-    await a.killGuard();
-    run(a.database, 'INSERT INTO rows VALUES (5); PRAGMA wal_checkpoint(TRUNCATE); CREATE TABLE other (n)');
-  });
-  given(await a.copies.send('shop', 1, null));
-  await a.copied();
-  assert.equal((await fulls(1)).length, 2);
-  assert.deepEqual(await failOver(b), [1, 2, 3, 4, 5]);
-});
+test(
+  'a log that ends while the daemon is away costs nothing; without the WAL reader, a full copy',
+  needs,
+  async (t) => {
+    const { a, b, fulls } = await region(t);
+    await serve(a);
+    await a.restart(() =>
+      run(a.database, 'INSERT INTO rows VALUES (2); PRAGMA wal_checkpoint; INSERT INTO rows VALUES (3)'),
+    );
+    given(await a.copies.send('shop', 1, null));
+    await a.copied();
+    run(a.database, 'INSERT INTO rows VALUES (4)');
+    await a.copied();
+    await a.killWalReader();
+    await a.copied();
+    assert.equal((await fulls(1)).length, 1);
+    await a.restart(async () => {
+      await a.killWalReader();
+      run(a.database, 'INSERT INTO rows VALUES (5); PRAGMA wal_checkpoint(TRUNCATE); CREATE TABLE other (n)');
+    });
+    given(await a.copies.send('shop', 1, null));
+    await a.copied();
+    assert.equal((await fulls(1)).length, 2);
+    assert.deepEqual(await failOver(b), [1, 2, 3, 4, 5]);
+  },
+);
 
 test('a taker gets exactly the named position, though its follower has seen later ones', needs, async (t) => {
   const { a, b } = await region(t);
@@ -413,7 +417,7 @@ test('pieces that waited through a power cut are not uploaded', needs, async (t)
   add(a.database, 2);
   await until('the row is cut', () => cursor().position > (copy.positions['main'] ?? 0));
   await a.restart(async () => {
-    await a.killGuard();
+    await a.killWalReader();
     writeFileSync(join(directory, 'cursor.json'), JSON.stringify({ ...cursor(), boot: 'an earlier one' }));
     for (const name of readdirSync(join(directory, 'spool'))) writeFileSync(join(directory, 'spool', name), '');
     isAway = false;

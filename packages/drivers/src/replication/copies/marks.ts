@@ -3,7 +3,7 @@ import { readPlainFileSync } from '@idunn/kernel';
 import type { Mark } from '@idunn/region';
 import { isThere, RESTORED, RESTORING } from '../../state/sqlite-lease/exchange.ts';
 import type { DatabaseCopier } from '../database-copies/driver.ts';
-import { isSameMark } from '../database-copies/guard/mark-row.ts';
+import { isSameMark } from '../database-copies/wal-reader/mark-row.ts';
 import { all } from './attempt.ts';
 import { readNote, writeNote } from './notes.ts';
 import { databasesOf, type StorePlaces } from './places.ts';

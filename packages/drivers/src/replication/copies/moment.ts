@@ -2,9 +2,9 @@ import { rename, rm } from 'node:fs/promises';
 import { type Digest, refusal, refused } from '@idunn/kernel';
 import { isThere } from '../../state/sqlite-lease/exchange.ts';
 import { openDatabase } from '../../system/no-follow.ts';
-import { readMarkRow } from '../database-copies/guard/mark-row.ts';
 import { chainAt, inspect, restore } from '../database-copies/restore.ts';
 import { PieceShelf } from '../database-copies/shelf.ts';
+import { readMarkRow } from '../database-copies/wal-reader/mark-row.ts';
 import { must } from './attempt.ts';
 import type { CopiesOptions, MomentRequest, RestoredMoment } from './options.ts';
 

@@ -63,7 +63,7 @@ export interface RestoredMoment {
 export interface CopiesDriver extends Copies {
   /** Writes a database to a file as it was in the bucket at a given time, checked and without Idunn's mark. */
   restoreAt(service: string, request: MomentRequest): Promise<Outcome<RestoredMoment>>;
-  /** Called when the daemon stops. The guard process keeps running, so that the next daemon needs no full copy. */
+  /** Called when the daemon stops. The WAL reader keeps running, so that the next daemon needs no full copy. */
   close(): Promise<void>;
   /** Called when the fleet goes down. Uploads as much as possible within `withinMs`, and ends every copier. */
   end(withinMs: number): Promise<void>;

@@ -6,16 +6,16 @@ import { attempt, look } from '../copies/attempt.ts';
 import type { CopiesOptions } from '../copies/options.ts';
 import type { Fetched, StoreCopier, StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { endOf, newestChain } from './chain.ts';
-import { type Deps, guardedOf } from './deps.ts';
+import { type Deps, heldStoreOf } from './deps.ts';
 import { dropFollowed, FollowedDatabase } from './followed.ts';
 import { Follower } from './follower.ts';
-import { GuardLink } from './guard/link.ts';
-import type { DatabasePlace } from './guard/open-database.ts';
-import { readCursor } from './guard/spool.ts';
 import { Damaged } from './piece.ts';
 import { inspect, restore } from './restore.ts';
 import { Sender } from './sender.ts';
 import { PieceShelf } from './shelf.ts';
+import { WalReaderLink } from './wal-reader/link.ts';
+import type { DatabasePlace } from './wal-reader/open-database.ts';
+import { readCursor } from './wal-reader/spool.ts';
 
 const keyOf = ({ service, id }: StorePlace): string => `${service}/${id}`;
 const named = ({ service, id }: StorePlace): string => `The database ${id} of ${service}`;
@@ -32,7 +32,7 @@ export class DatabaseCopier implements StoreCopier {
     const changed = (service: string): void => {
       for (const tell of this.#listeners) tell(service);
     };
-    this.#deps = { ...options, guard: new GuardLink(options, options.timers), changed, renewed };
+    this.#deps = { ...options, walReader: new WalReaderLink(options, options.timers), changed, renewed };
   }
 
   send(store: StorePlace, stamp: number, source: StorePosition | null): Promise<Outcome<'sending'>> {
@@ -47,7 +47,7 @@ export class DatabaseCopier implements StoreCopier {
     if (known?.order.stamp === stamp && known.order.root === store.root && known.order.path === store.path)
       return known;
     await this.#endSender(store);
-    await this.#deps.guard.ask('hold', { ...guardedOf(this.#deps, store), stamp, source });
+    await this.#deps.walReader.ask('hold', { ...heldStoreOf(this.#deps, store), stamp, source });
     const sender = new Sender(this.#deps, store, stamp, source);
     this.#senders.set(keyOf(store), sender);
     return sender;
@@ -57,7 +57,9 @@ export class DatabaseCopier implements StoreCopier {
     return this.#senders.get(keyOf(store))?.sending ?? null;
   }
 
-  /** The guard keeps the database open, so that a home that keeps serving or retakes its claim needs no full copy. */
+  /**
+   * The WAL reader keeps the database open, so that a home that keeps serving or retakes its claim needs no full copy.
+   */
   finish(store: StorePlace, stamp: number, withinMs: number): Promise<Outcome<number>> {
     return attempt('copy-unfinished', `${named(store)} is not all in the bucket`, async () => {
       const position = await (await this.#sender(store, stamp, null)).flush(withinMs);
@@ -78,20 +80,20 @@ export class DatabaseCopier implements StoreCopier {
   /** Stops sending and closes the database. `forget`: the database is being moved out of the state root. */
   async release(store: StorePlace, forget: boolean): Promise<void> {
     await this.#endSender(store);
-    await this.#deps.guard.ask('release', { ...guardedOf(this.#deps, store), forget });
+    await this.#deps.walReader.ask('release', { ...heldStoreOf(this.#deps, store), forget });
   }
 
   /** Declares that the database in the state root is exactly `at`, and has not been opened there yet. */
   async adopt(store: StorePlace, at: StorePosition): Promise<void> {
-    await this.#deps.guard.ask('adopt', { ...guardedOf(this.#deps, store), at });
+    await this.#deps.walReader.ask('adopt', { ...heldStoreOf(this.#deps, store), at });
   }
 
   readMark({ root, path }: DatabasePlace): Promise<Mark | null> {
-    return this.#deps.guard.ask('readMark', { root, path });
+    return this.#deps.walReader.ask('readMark', { root, path });
   }
 
   async writeMark({ root, path }: DatabasePlace, mark: Mark): Promise<void> {
-    await this.#deps.guard.ask('writeMark', { root, path, mark });
+    await this.#deps.walReader.ask('writeMark', { root, path, mark });
   }
 
   newest(store: StorePlace, stamp: number): Promise<Evidence<{ position: number; untilMs: number }>> {
@@ -105,7 +107,7 @@ export class DatabaseCopier implements StoreCopier {
 
   reaches(store: StorePlace, at: StorePosition): Promise<Evidence<boolean>> {
     return look(async () => {
-      const cursor = await readCursor(guardedOf(this.#deps, store).directory);
+      const cursor = await readCursor(heldStoreOf(this.#deps, store).directory);
       if (cursor === null) return seen(false);
       const file = await lstat(join(store.root, store.path), { bigint: true }).catch(() => null);
       const isFar = cursor.stamp > at.stamp || (cursor.stamp === at.stamp && cursor.position >= at.position);
@@ -117,8 +119,8 @@ export class DatabaseCopier implements StoreCopier {
     return attempt('copy-failed', `${named(store)} cannot be followed`, async () => {
       const known = this.#followers.get(keyOf(store));
       if (known?.copy.stamp === stamp && known.pace === pace) return 'following' as const;
-      // Start the guard process now, so that it does not add to the downtime of the move.
-      if (pace === 'close') await this.#deps.guard.ask('hello', {});
+      // Start the WAL reader now, so that it does not add to the downtime of the move.
+      if (pace === 'close') await this.#deps.walReader.ask('hello', {});
       const copy = await this.#followed(store, stamp);
       this.#followers.set(keyOf(store), new Follower(this.#deps, store.service, copy, pace));
       return 'following' as const;
@@ -164,14 +166,14 @@ export class DatabaseCopier implements StoreCopier {
 
   async close(): Promise<void> {
     await this.#stop();
-    this.#deps.guard.close();
+    this.#deps.walReader.close();
   }
 
-  /** Uploads as much as possible, and also ends the guard process. */
+  /** Uploads as much as possible, and also ends the WAL reader. */
   async end(withinMs: number): Promise<void> {
     await Promise.allSettled([...this.#senders.values()].map((sender) => sender.flush(withinMs)));
     await this.#stop();
-    await this.#deps.guard.end();
+    await this.#deps.walReader.end();
   }
 
   async #stop(): Promise<void> {

@@ -4,12 +4,12 @@ import { Turns } from '../../system/turns.ts';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';
-import { type Deps, guardedOf } from './deps.ts';
-import { type HoldOrder, LOG_LIMIT_BYTES } from './guard/protocol.ts';
-import { spooled } from './guard/spool.ts';
+import { type Deps, heldStoreOf } from './deps.ts';
 import type { Span } from './piece.ts';
 import { PieceShelf } from './shelf.ts';
 import { keepUp } from './upkeep.ts';
+import { type HoldOrder, LOG_LIMIT_BYTES } from './wal-reader/protocol.ts';
+import { spooled } from './wal-reader/spool.ts';
 
 const COPIES_AT_ONCE = 16;
 const RETRY_MS = 25;
@@ -21,7 +21,7 @@ const END_MS = 2_000;
 /** The first copy under a stamp waits for the program to start. These are the poll interval and the maximum wait. */
 const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
 
-/** Has the guard cut one database at intervals, and uploads the pieces in order. */
+/** Has the WAL reader cut one database at intervals, and uploads the pieces in order. */
 export class Sender {
   readonly order: HoldOrder;
   readonly shelf: PieceShelf;
@@ -38,7 +38,7 @@ export class Sender {
   constructor(deps: Deps, store: StorePlace, stamp: number, source: StorePosition | null) {
     this.#deps = deps;
     this.#store = store;
-    this.order = { ...guardedOf(deps, store), stamp, source };
+    this.order = { ...heldStoreOf(deps, store), stamp, source };
     this.shelf = new PieceShelf(deps.bucket, store, stamp);
     this.sending = { stamp, position: null, untilMs: null, percent: null, problem: null };
     this.#loops = Promise.all([this.#run(), keepUp(deps, store, this, this.#ending.signal)]);
@@ -103,14 +103,14 @@ export class Sender {
   }
 
   async #copy(mayTidy: boolean): Promise<number | null> {
-    const { guard, logLimitBytes = LOG_LIMIT_BYTES } = this.#deps;
+    const { walReader, logLimitBytes = LOG_LIMIT_BYTES } = this.#deps;
     const { signal } = this.#ending;
     this.#known ??= await this.#look();
     const known = this.#known;
     const { stored, highest } = known;
     await this.#store.requireState?.();
     signal.throwIfAborted();
-    const cut = await guard.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
+    const cut = await walReader.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
     // Writing a full copy counts as the first half of it, and uploading it as the second.
     if (cut.kind === 'at-work') this.#say({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
     if (cut.kind === 'at-work') return null;
@@ -129,7 +129,7 @@ export class Sender {
   }
 
   async #look(): Promise<{ stored: number; highest: number; last: null }> {
-    const { base } = await this.#deps.guard.ask('hold', this.order);
+    const { base } = await this.#deps.walReader.ask('hold', this.order);
     const pieces = await this.shelf.list();
     const listed = endOf(newestChain(pieces));
     if (listed < (this.sending.position ?? 0)) this.#say({ position: listed || null, untilMs: null });

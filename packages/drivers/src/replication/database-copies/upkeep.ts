@@ -6,11 +6,11 @@ import { readNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
 import { endOf, isFull, nameOf, newestChain } from './chain.ts';
 import { DAY_MS, type Deps, KEEP_MS } from './deps.ts';
-import type { HoldOrder } from './guard/protocol.ts';
 import { Damaged, firstOfEach, openPiece, type Pages, writePiece } from './piece.ts';
 import { inspect, restore } from './restore.ts';
 import type { PieceShelf, StoredPiece } from './shelf.ts';
 import { thinning } from './thinning.ts';
+import type { HoldOrder } from './wal-reader/protocol.ts';
 
 interface Sent {
   readonly order: HoldOrder;
@@ -114,11 +114,11 @@ async function checkAsFailover(deps: Deps, store: StorePlace, file: string, sign
  * the next full piece.
  */
 async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
-  const { guard, timers } = deps;
+  const { walReader, timers } = deps;
   const { shelf, order } = sent;
   const [source, file] = [join(order.directory, 'snapshot'), join(order.directory, 'restored')];
   try {
-    const snapshot = await unless(signal, guard.ask('snapshot', { ...order, file: source }, SNAPSHOT_MS));
+    const snapshot = await unless(signal, walReader.ask('snapshot', { ...order, file: source }, SNAPSHOT_MS));
     if (snapshot === null) return;
     const { position } = snapshot;
     while ((sent.sending.position ?? 0) < position && !signal.aborted) await pause(timers, CATCH_UP_MS, signal);
@@ -132,7 +132,7 @@ async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSig
       if (!chain.every(isFull)) await shelf.store(nameOf({ from: 0, to: position }), source, signal);
       return await checkAsFailover(deps, store, file, signal);
     }
-    await guard.ask('renew', order);
+    await walReader.ask('renew', order);
     for (const path of [source, file]) await rename(path, `${path}.differing`);
     const what = `The copy of ${store.id} of ${store.service} differed from the database at position ${position}`;
     const kept = `A full copy replaces it. Both are kept as ${order.directory}/*.differing.`;

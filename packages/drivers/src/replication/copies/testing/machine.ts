@@ -29,7 +29,7 @@ export interface MachineOptions extends Partial<CopiesOptions> {
   readonly stores?: readonly StateStore[];
 }
 
-/** One machine's copies of the service `shop`, over real files and a real guard process. */
+/** One machine's copies of the service `shop`, over real files and a real WAL reader. */
 export class CopyingMachine {
   copies: CopiesDriver;
   readonly root: string;
@@ -81,8 +81,8 @@ export class CopyingMachine {
     );
   }
 
-  /** The guard process that this machine started, known by its own socket. */
-  guard(): number | null {
+  /** The WAL reader that this machine started, known by its own socket. */
+  walReader(): number | null {
     const socket = join(this.options.runDirectory, 'guard.sock');
     const wordsOf = (pid: string): readonly string[] => {
       try {
@@ -95,11 +95,11 @@ export class CopyingMachine {
     return pid === undefined ? null : Number(pid);
   }
 
-  async killGuard(): Promise<boolean> {
-    const pid = this.guard();
+  async killWalReader(): Promise<boolean> {
+    const pid = this.walReader();
     if (pid === null) return false;
     process.kill(pid, 'SIGKILL');
-    await until('the guard is gone', () => this.guard() !== pid);
+    await until('the WAL reader is gone', () => this.walReader() !== pid);
     return true;
   }
 }

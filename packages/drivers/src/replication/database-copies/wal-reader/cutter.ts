@@ -4,7 +4,7 @@ import { isThere, RESTORING } from '../../../state/sqlite-lease/exchange.ts';
 import { type Pages, writePiece } from '../piece.ts';
 import { allPages, changedPages, holds, type LogIndex, LogLost, readIndex } from './log.ts';
 import { OpenDatabase } from './open-database.ts';
-import type { Guarded } from './protocol.ts';
+import type { HeldStore } from './protocol.ts';
 import { type Cursor, spooled, writeCursor } from './spool.ts';
 
 /**
@@ -23,14 +23,14 @@ export class Cutter {
   untilMs = 0;
   /** When the last piece was cut, by the monotonic clock. */
   changedMs = 0;
-  readonly #place: Guarded;
+  readonly #place: HeldStore;
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   #endReading: (() => void) | null = null;
   /** True if a read transaction has been open continuously since the cursor's commit was cut. */
   #isUnbroken = false;
 
-  constructor(place: Guarded, cursor: Cursor, clock: Clock, signal: AbortSignal) {
+  constructor(place: HeldStore, cursor: Cursor, clock: Clock, signal: AbortSignal) {
     this.#place = place;
     this.cursor = cursor;
     this.#clock = clock;

@@ -3,24 +3,25 @@ import { fileURLToPath } from 'node:url';
 import { pause, SMALL_HEAP, type Timers } from '@idunn/kernel';
 import { startHelper } from '@idunn/kernel/helper';
 import { ControlLink, outcomeOf } from '../../../system/helper/link.ts';
-import { GUARD_VERSION, type GuardProtocol } from './protocol.ts';
+import { WAL_READER_VERSION, type WalReaderProtocol } from './protocol.ts';
 
 const MAIN = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url));
-const NAME = { name: 'guard process', unreachable: 'copy-failed', lost: 'copy-failed' } as const;
+const NAME = { name: 'WAL reader', unreachable: 'copy-failed', lost: 'copy-failed' } as const;
 const ANSWER_MS = 30_000;
 const GONE = { everyMs: 10, times: 500 } as const;
 
-type Asks = GuardProtocol['asks'];
+type Asks = WalReaderProtocol['asks'];
 
-/** The daemon's client for the guard process. Starts the process on demand if none runs. */
-export class GuardLink {
-  readonly #link: ControlLink<GuardProtocol>;
+/** The daemon's client for the WAL reader. Starts the process on demand if none runs. */
+export class WalReaderLink {
+  readonly #link: ControlLink<WalReaderProtocol>;
   readonly #timers: Timers;
   readonly #files: { readonly control: string; readonly lock: string; readonly log: string };
   #reaching: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(places: { readonly directory: string; readonly runDirectory: string }, timers: Timers) {
+    // The files keep their released names, so that a new daemon finds the process that an older one started.
     const control = join(places.runDirectory, 'guard.sock');
     this.#files = { control, lock: join(places.directory, 'guard.lock'), log: join(places.directory, 'guard') };
     this.#timers = timers;
@@ -28,8 +29,8 @@ export class GuardLink {
     this.#link = new ControlLink({ ...NAME, ...unheard, controlSocket: control, greeting: {}, timers });
   }
 
-  /** Throws if the guard refuses or does not reply. */
-  async ask<O extends keyof Asks>(op: O, ask: Asks[O], withinMs = ANSWER_MS): Promise<GuardProtocol['answers'][O]> {
+  /** Throws if the WAL reader refuses or does not reply. */
+  async ask<O extends keyof Asks>(op: O, ask: Asks[O], withinMs = ANSWER_MS): Promise<WalReaderProtocol['answers'][O]> {
     this.#reaching ??= this.#reach().finally(() => {
       this.#reaching = null;
       if (this.#isClosed) this.#link.close();
@@ -43,7 +44,7 @@ export class GuardLink {
   async #reach(): Promise<void> {
     if (this.#isClosed) throw new Error('the daemon is ending');
     const running = await this.#link.connect();
-    if (running.ok && running.value.version === GUARD_VERSION) return;
+    if (running.ok && running.value.version === WAL_READER_VERSION) return;
     if (running.ok) await this.#endRunning();
     else if (this.#link.isMute) throw new Error(running.refusal.reason);
     const { control, lock, log } = this.#files;
@@ -61,7 +62,7 @@ export class GuardLink {
     this.#link.close();
   }
 
-  /** Ends the guard process, if one runs. */
+  /** Ends the WAL reader, if one runs. */
   async end(): Promise<void> {
     this.#isClosed = true;
     await this.#reaching?.catch(() => {});

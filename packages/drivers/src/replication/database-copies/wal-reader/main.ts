@@ -1,5 +1,5 @@
 /**
- * The guard process. It is the only part of Idunn that opens the copied databases. It has no access to the bucket, and
+ * The WAL reader. It is the only part of Idunn that opens the copied databases. It has no access to the bucket, and
  * outlives the daemon.
  */
 import { closeSync, existsSync, writeSync } from 'node:fs';
@@ -10,13 +10,13 @@ import { readLines, writeLine } from '@idunn/kernel/helper';
 import { isBusy } from '../../../state/sqlite-lease/store-connection.ts';
 import { messageOf } from '../../../system/errors.ts';
 import { Turns } from '../../../system/turns.ts';
-import { LogGuard } from './guard.ts';
 import { readMarkRow, writeMarkRow } from './mark-row.ts';
 import { withConnection } from './open-database.ts';
-import { GUARD_VERSION, type Guarded, type GuardProtocol } from './protocol.ts';
+import { type HeldStore, WAL_READER_VERSION, type WalReaderProtocol } from './protocol.ts';
+import { WalReader } from './wal-reader.ts';
 
-type Asks = GuardProtocol['asks'];
-type Handlers = { readonly [O in keyof Asks]: (ask: Asks[O]) => Promise<GuardProtocol['answers'][O] | void> };
+type Asks = WalReaderProtocol['asks'];
+type Handlers = { readonly [O in keyof Asks]: (ask: Asks[O]) => Promise<WalReaderProtocol['answers'][O] | void> };
 
 const READY_DESCRIPTOR = 3;
 const BUSY = { forMs: 10_000, everyMs: 2 } as const;
@@ -27,20 +27,20 @@ const { control = '', lock = '' } = parseArgs({
 }).values;
 const clock = systemClock();
 const timers = systemTimers;
-const guards = new Map<string, LogGuard>();
+const readers = new Map<string, WalReader>();
 const releases = new Turns();
 const sockets = new Set<Socket>();
 
-/** Serialized, so that a released guard closes its database before the next one opens it. */
-const guardOf = (place: Guarded): Promise<LogGuard> =>
+/** Serialized, so that a released WAL reader closes its database before the next one opens it. */
+const readerOf = (place: HeldStore): Promise<WalReader> =>
   releases.take(place.directory, async () => {
     const { root, path, directory } = place;
-    const known = guards.get(directory);
+    const known = readers.get(directory);
     if (known?.isAt(place) === true) return known;
     await known?.release(false);
-    const guard = new LogGuard({ root, path, directory }, clock, timers);
-    guards.set(directory, guard);
-    return guard;
+    const walReader = new WalReader({ root, path, directory }, clock, timers);
+    readers.set(directory, walReader);
+    return walReader;
   });
 
 async function patiently<T>(act: () => Promise<T>): Promise<T> {
@@ -54,17 +54,17 @@ async function patiently<T>(act: () => Promise<T>): Promise<T> {
 }
 
 const handlers: Handlers = {
-  hello: async () => ({ pid: process.pid, version: GUARD_VERSION }),
-  hold: async (order) => (await guardOf(order)).hold(order),
-  cut: async (order) => (await guardOf(order)).cut(order),
-  adopt: async (order) => (await guardOf(order)).adopt(order.at),
-  snapshot: async (order) => (await guardOf(order)).snapshot(order, order.file),
-  renew: async (order) => (await guardOf(order)).renew(order),
+  hello: async () => ({ pid: process.pid, version: WAL_READER_VERSION }),
+  hold: async (order) => (await readerOf(order)).hold(order),
+  cut: async (order) => (await readerOf(order)).cut(order),
+  adopt: async (order) => (await readerOf(order)).adopt(order.at),
+  snapshot: async (order) => (await readerOf(order)).snapshot(order, order.file),
+  renew: async (order) => (await readerOf(order)).renew(order),
   release: async (order) => {
-    const guard = await guardOf(order);
+    const walReader = await readerOf(order);
     await releases.take(order.directory, () => {
-      guards.delete(order.directory);
-      return guard.release(order.forget);
+      readers.delete(order.directory);
+      return walReader.release(order.forget);
     });
   },
   readMark: (place) => patiently(() => withConnection(place, readMarkRow)),
@@ -74,7 +74,7 @@ const handlers: Handlers = {
 
 /**
  * Exits without closing any database. The last connection would checkpoint and delete the log, from which the next
- * guard could continue.
+ * WAL reader could continue.
  */
 function end(): void {
   process.kill(process.pid, 'SIGKILL');
@@ -105,11 +105,11 @@ const held = holdLock(lock);
 if (held.kind === 'held') {
   await listenPrivately(control, timers, serve);
   tell({ ready: true });
-  // Keep running while a daemon is connected or a database is guarded, and the fleet's files still exist.
+  // Keep running while a daemon is connected or a database is held, and the fleet's files still exist.
   do await pause(timers, LOOK_MS);
-  while (sockets.size + guards.size > 0 && existsSync(lock));
+  while (sockets.size + readers.size > 0 && existsSync(lock));
   held.release();
   end();
 } else {
-  tell({ refused: refusal('copy-failed', held.kind === 'elsewhere' ? 'Another guard process runs.' : held.because) });
+  tell({ refused: refusal('copy-failed', held.kind === 'elsewhere' ? 'Another WAL reader runs.' : held.because) });
 }

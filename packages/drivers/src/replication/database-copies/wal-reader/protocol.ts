@@ -3,19 +3,19 @@ import type { StorePosition } from '../../copies/store-copier.ts';
 import type { Span } from '../piece.ts';
 import type { DatabasePlace } from './open-database.ts';
 
-/** A guard process that speaks another version is replaced, at the price of a full copy of each database. */
-export const GUARD_VERSION = 1;
+/** A WAL reader that speaks another version is replaced, at the price of a full copy of each database. */
+export const WAL_READER_VERSION = 1;
 
 /** A log that reaches this size is restarted. */
 export const LOG_LIMIT_BYTES = 32 * 1_048_576;
 
-export interface Guarded extends DatabasePlace {
+export interface HeldStore extends DatabasePlace {
   /** Private to this database: its cursor and its spool. */
   readonly directory: string;
 }
 
-/** Every order is self-contained, so that a newly started guard process can execute it. */
-export interface HoldOrder extends Guarded {
+/** Every order is self-contained, so that a newly started WAL reader can execute it. */
+export interface HoldOrder extends HeldStore {
   readonly stamp: number;
   readonly source: StorePosition | null;
 }
@@ -24,7 +24,7 @@ export interface CutOrder extends HoldOrder {
   /** The newest position that the bucket can restore under `stamp`, and the highest that any of its pieces names. */
   readonly stored: number;
   readonly highest: number;
-  /** If true, the guard may checkpoint and restart the log after the cut. */
+  /** If true, the WAL reader may checkpoint and restart the log after the cut. */
   readonly mayTidy: boolean;
   readonly logLimitBytes: number;
 }
@@ -45,19 +45,19 @@ export type CutAnswer =
   /** `percent` is the progress of a full copy. */
   | { readonly kind: 'at-work'; readonly percent: number | null };
 
-export interface GuardProtocol {
+export interface WalReaderProtocol {
   readonly asks: {
     readonly hello: object;
     readonly hold: HoldOrder;
     readonly cut: CutOrder;
     /** Declares that the database is exactly `at`, and has not been opened. */
-    readonly adopt: Guarded & { readonly at: StorePosition };
+    readonly adopt: HeldStore & { readonly at: StorePosition };
     /** Cuts, and writes all pages at that position into `file`. */
     readonly snapshot: HoldOrder & { readonly file: string };
     /** Forces the next piece to be a full one. */
     readonly renew: HoldOrder;
     /** `forget`: the database is being moved out of the state root. */
-    readonly release: Guarded & { readonly forget: boolean };
+    readonly release: HeldStore & { readonly forget: boolean };
     readonly readMark: DatabasePlace;
     readonly writeMark: DatabasePlace & { readonly mark: Mark };
     readonly end: object;

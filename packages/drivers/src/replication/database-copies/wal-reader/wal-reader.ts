@@ -7,14 +7,14 @@ import { writePiece } from '../piece.ts';
 import { Cutter } from './cutter.ts';
 import { allPages } from './log.ts';
 import { settleLog, tidyLog } from './new-log.ts';
-import { type CutAnswer, type CutOrder, type Guarded, type HoldOrder, LOG_LIMIT_BYTES } from './protocol.ts';
+import { type CutAnswer, type CutOrder, type HeldStore, type HoldOrder, LOG_LIMIT_BYTES } from './protocol.ts';
 import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn } from './spool.ts';
 
 /** A cut that takes longer is reported as `at-work`. */
 const ANSWER_MS = 1_000;
 /**
- * After this long without an order, e.g. while the daemon or the bucket is unreachable, the guard cuts on its own to
- * keep the log short.
+ * After this long without an order, e.g. while the daemon or the bucket is unreachable, the WAL reader cuts on its own
+ * to keep the log short.
  */
 const ALONE_MS = 5_000;
 /** Minimum time between two blocks of the writers. */
@@ -26,8 +26,8 @@ const WAITING_LIMIT = 1_000;
 const SPOOL_LIMIT_BYTES = 256 * 1_048_576;
 
 /** Carries out the orders for one database, one after the other. */
-export class LogGuard {
-  readonly #place: Guarded;
+export class WalReader {
+  readonly #place: HeldStore;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #spoolLimitBytes: number;
@@ -38,7 +38,7 @@ export class LogGuard {
   #last: { readonly atMs: number; readonly logLimitBytes: number } | null = null;
   #heldMs = Number.NEGATIVE_INFINITY;
 
-  constructor(place: Guarded, clock: Clock, timers: Timers, spoolLimitBytes: number = SPOOL_LIMIT_BYTES) {
+  constructor(place: HeldStore, clock: Clock, timers: Timers, spoolLimitBytes: number = SPOOL_LIMIT_BYTES) {
     this.#spoolLimitBytes = spoolLimitBytes;
     this.#place = place;
     this.#clock = clock;
@@ -46,7 +46,7 @@ export class LogGuard {
     void this.#keepAlone();
   }
 
-  isAt({ root, path }: Guarded): boolean {
+  isAt({ root, path }: HeldStore): boolean {
     return root === this.#place.root && path === this.#place.path;
   }
 

@@ -23,7 +23,7 @@ const TYPES: Readonly<Record<string, string>> = {
 const FILE = /^\/(?:assets\/)?[\w-][\w.-]{0,200}$/;
 
 /** Answers with the files of the built page, which hold nothing of a fleet. Any other path is a deep link. */
-export function siteOf(directory: string): (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply> {
+export function pageFiles(directory: string): (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply> {
   const compressed = new Map<string, Promise<Buffer>>();
   return async ({ url, headers }, reply) => {
     const [path = ''] = url.split('?');
