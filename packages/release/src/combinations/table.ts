@@ -22,8 +22,6 @@ const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 
 export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
   systemd: {
     exec: PROCESS_DRIVER,
-    replicas: PROCESS_DRIVER,
-    compiled: NO_COMPILE,
   },
   container: {
     migration: MIGRATE_AT_START,
@@ -32,7 +30,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     companions: OWN_TARGET,
     jobs: 'Let the program schedule the work itself.',
     'command-probe': 'Use a probe of kind "http" or "tcp".',
-    replicas: PROCESS_DRIVER,
   },
   nomad: {
     migration: MIGRATE_AT_START,
@@ -40,8 +37,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     exec: PROCESS_DRIVER,
     companions: OWN_TARGET,
     jobs: PROCESS_DRIVER,
-    replicas: PROCESS_DRIVER,
-    compiled: NO_COMPILE,
     writable: 'Give the program a path by a slot such as {state-path:ID}.',
   },
   agent: {

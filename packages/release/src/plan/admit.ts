@@ -12,7 +12,7 @@ import { rulesOf } from '../proxies/check.ts';
 import { slotNeeds } from '../recipe/checks.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { programsAsked, type Recipe } from '../recipe/schema.ts';
-import { allowedCompiled, INTERPRETER_ARTIFACT } from './launch.ts';
+import { INTERPRETER_ARTIFACT } from './launch.ts';
 
 /**
  * Everything that the recipe asks for, held against what the binding grants (I11). Each fault shows the recipe's line
@@ -79,17 +79,11 @@ function checkDrivers({ recipe, document }: RecipeDocument, bound: BindingDocume
   const { service } = recipe;
   const { workload, route } = bound.binding;
   const places = placesOfDrivers(workload.driver, service?.routed === true ? route?.driver : undefined);
-  const refuse = (feature: Feature, at: Path, grant: Path, message: string, code: ConfigFault['code']) =>
-    cellFaults(refusedCell(feature, places), document, at, code, message, bound.document.place(grant));
+  const grant = bound.document.place(['route', 'driver']);
   const byProxy = (feature: Feature, field: string, message: string) =>
-    refuse(feature, ['service', field], ['route', 'driver'], message, 'not-admitted');
+    cellFaults(refusedCell(feature, places), document, ['service', field], 'not-admitted', message, grant);
   const proxy = `"${route?.driver}"`;
   const faults: ConfigFault[] = [];
-  if (allowedCompiled(recipe, bound.binding).length > 0) {
-    const message = `compiled files with the driver "${workload.driver}": not yet supported`;
-    const grant = ['interpreter', service?.interpreter ?? '', 'compile'];
-    faults.push(...refuse('compiled', ['compiled', 0], grant, message, 'feature-not-yet-supported'));
-  }
   if (service?.protocol === 'h2c') {
     faults.push(...byProxy('h2c', 'protocol', `the service speaks h2c, and the driver ${proxy} does not`));
   }

@@ -105,7 +105,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
 }
 
 /** Without the binding's word the program gets the sealed files, and its runtime compiles them at each start. */
-export const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
+const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
   interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
 
 function compileImage({ image, entrypoint }: NonNullable<Recipe['service']>): { program?: LaunchProgram } {

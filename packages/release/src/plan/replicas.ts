@@ -4,6 +4,7 @@ import { refusedCell } from '../combinations/cells.ts';
 import { placesOfPlan, type TargetPlace } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
+import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** Replicas of one target. */
@@ -11,14 +12,10 @@ export const REPLICA_LIMIT = 32;
 /** The observer takes 16 connections of one user, and a candidate needs one of them. */
 const REPLICAS_OF_ONE_USER = 15;
 
-const ONLY_ROUTER = 'only the built-in router spreads requests over replicas';
-const REASONS: Partial<Record<TargetPlace, string>> = {
-  region: 'a service of a region has one replica',
-  haproxy: ONLY_ROUTER,
-  nginx: ONLY_ROUTER,
-};
 const whyAt = (place: TargetPlace): string =>
-  REASONS[place] ?? 'only the built-in process driver runs several replicas';
+  place === 'region'
+    ? 'a service of a region has one replica'
+    : 'only the built-in router spreads requests over replicas';
 
 /** A plan of one replica has no such field, so that it keeps its digest. */
 export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
@@ -38,8 +35,9 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
   const cell = refusedCell('replicas', placesOfPlan(plan));
   if (cell !== null) return whyAt(cell.place);
-  if (launch.identity !== undefined && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {
-    return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under workload.user`;
+  if (hasOwnUser(launch) && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {
+    const user = launch.identity === undefined ? 'dynamic users' : 'workload.user';
+    return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under ${user}`;
   }
   if (launch.endpoint === null) return null;
   const { fromPort, toPort } = launch.endpoint;

@@ -253,5 +253,6 @@ export async function prepareStart(
   const { logBytes, logFiles } = request.launch.limits;
   const secrets = await secretVariables(request.launch.secrets, files.keptSecrets);
   const words = { ...command.value, environment: { ...command.value.environment, ...secrets } };
-  return ok({ ...request, command: words, log, logLimits: { bytes: logBytes, files: logFiles } });
+  const logLimits = { bytes: logBytes, files: logFiles };
+  return ok({ ...request, command: words, compiled: Object.values(compiled), log, logLimits });
 }

@@ -28,6 +28,7 @@ export function pathsOf(
   const programs = [argv[0], request.command.argv[0], becomes?.program, launcher?.argv[0]];
   const outside = [
     ...(request.launch.program.kind === 'image' ? [] : programs.filter((path) => path !== undefined)),
+    ...(request.compiled ?? []),
     ...(observer === null ? [] : [dirname(observer.socket)]),
     ...(launcher?.entry ? [packageOf(launcher.entry)] : []),
   ].filter((path) => !path.startsWith(`${release}/`));
