@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { checkReadable, type Keyring, type WiredWorkload } from '@idunn/drivers';
-import { type HostOptions, openHost } from '@idunn/host';
+import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
@@ -84,7 +84,11 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
         return openRegistry({ repository, access, signal, dockerConfig, settings }, timers);
       }),
     },
-    settings: () => ({}),
+    settings() {
+      const { containers, nomad, checker } = config.read().granted;
+      return { ...(containers && { containers }), ...(nomad && { nomad }), ...(checker && { checkers: checker }) };
+    },
+    settingsFile: `${config.file} on ${machine}`,
     hidden: () => [config.file, home.directory],
     observerEndpoint() {
       if (welcome === null) throw new TypeError('an activation is minted only in a session');
@@ -94,7 +98,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     warn: log,
   };
   const host = await openHost(options, (context) => system.drivers(context));
-  const { drivers, facts: ownFacts, logs, upkeep, backups, contracts: _, beginAttending, close, ...served } = host;
+  const { drivers, facts: ownFacts, logs, upkeep, backups, beginAttending, close, ...served } = host;
   const { workload, attendant, traffic } = drivers;
   const { route, routeSettings, certificates, ...everywhere } = served;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
@@ -102,6 +106,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   await watchLaunched(workload, log);
   beginAttending();
   await traffic.resume();
+  if (config.read().granted.powers.includes('containers')) drivers.linux?.endLeftoverBuilds();
 
   async function accepts(plan: Plan): Promise<Outcome<'accepted'>> {
     if (plan.package === undefined && system.findProgram('git') === null) {
@@ -137,6 +142,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       // The time is the daemon's, whose clock may be behind this one. The agent has one key for all its life.
       audit: (target, { sealedAtMs, ...asked }, signal) =>
         upkeep.audit(target, { ...asked, sealedAtMs: Math.max(sealedAtMs, Date.parse(key.record.notBefore)) }, signal),
+      ...(drivers.linux && { tryDriver: ifGranted(home, machine, drivers.linux.tryDriver) }),
       logs: (target) => logs.list(target),
       removeFiles: (...asked) => upkeep.removeFiles(...asked).finally(() => received.forget(asked[0])),
       logPage: logPages(logs, timers),
@@ -178,6 +184,15 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     },
   };
 }
+
+/** The agent does not even connect to a process manager that agent.toml has not granted. */
+const ifGranted =
+  (home: AgentHome, machine: string, tryDriver: LinuxDrivers['tryDriver']): LinuxDrivers['tryDriver'] =>
+  async (driver) => {
+    const powers = [driver === 'container' ? 'containers' : driver] as const;
+    const why = new Grants(home).whyNot(machine, { powers, programs: [], paths: [] });
+    return why === null ? tryDriver(driver) : { kind: 'unusable', because: why.reason, remedy: why.remedy };
+  };
 
 /** A machine that has joined with a new directory has lost its signers. The remedy says so. */
 const withRejoinRemedy = (keyring: Keyring, machine: string): Keyring => ({

@@ -38,6 +38,7 @@ interface Asked {
   readonly transition?: NonNullable<Plan['transition']>;
   readonly route?: Plan['route'];
   readonly paths?: readonly string[] | undefined;
+  readonly contracts?: NonNullable<Plan['contracts']>;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
@@ -47,18 +48,23 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const runs = changesState(asked) ? migrationRuns(asked) : [];
   const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
-  const confined = Object.values(runners).filter((runner) => 'mounts' in runner);
+  const manager = launch?.manager === undefined ? [] : [launch.manager];
+  const confined = [...Object.values(runners), ...manager].filter((one) => 'mounts' in one);
+  const mounted = launch?.manager?.driver === 'container' ? launch.manager.stores : [];
+  const stores = state ? [...state.stores, ...mounted].map(({ path }) => join(state.root, path)) : [];
+  // The programs of a container are files of its image.
+  const onHost = Object.values(runners).filter(({ kind }) => kind !== 'container');
   return {
     target,
     powers: powersOfPlan(asked),
     programs: [
-      ...Object.values(runners).flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
+      ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
       ...(probe !== null && 'literal' in probe ? [probe.literal] : []),
     ],
     paths: [
-      ...(state ? [state.root, ...state.stores.map(({ path }) => join(state.root, path)).filter(leaves(state))] : []),
+      ...(state ? [state.root, ...stores.filter(leaves(state))] : []),
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
       ...confined.flatMap(({ mounts, devices = [] }) => [...mounts.map(({ source }) => source), ...devices]),
       ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),

@@ -89,6 +89,20 @@ test('each program of the machine must be named, wherever the plan has it', asyn
   }
 });
 
+test('a manager needs its power, and a place for each mount, device and store', async (t) => {
+  const { guard, write } = machine(t, ...ALL, ...NODE);
+  const reaches = { mounts: [{ source: '/srv/shown', destination: '/a', writable: false }], devices: ['/dev/kvm'] };
+  const stores = [{ path: '../other', mount: '/data' }];
+  const container = { driver: 'container', network: 'none', scratch: [], stores, ...reaches } as const;
+  const systemd = { driver: 'systemd', namespace: null, dynamicUser: true, relaxed: [], ...reaches } as const;
+  const lacks = async (manager: typeof container | typeof systemd) =>
+    (await guard({ ...start, launch: { ...launch, manager } }))?.reason.split('granted ')[1];
+  assert.equal(await lacks(container), 'the power containers, /srv/other, /srv/shown, /dev/kvm.');
+  assert.equal(await lacks(systemd), 'the power systemd, /srv/shown, /dev/kvm.');
+  write(ALL[0] ?? '', `places = ["/srv", "/dev/kvm", "${SECRET}"]`, 'powers = ["systemd"]', ...NODE);
+  assert.deepEqual([await lacks(container), await lacks(systemd)], ['the power containers.', undefined]);
+});
+
 test('a state lies in the directory or a place, never in the agent’s own files, also by a link', async (t) => {
   const { top, directory, codeOf } = machine(t);
   assert.ok(state !== null);

@@ -1,6 +1,8 @@
 import { type AgentPower, type LaunchContract, type Plan, plannedSecrets, withCommandSecrets } from '@idunn/release';
 
-type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route'>> & { readonly launch?: LaunchContract | undefined };
+type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts'>> & {
+  readonly launch?: LaunchContract | undefined;
+};
 
 /** A recipe may list migrations that its binding does not permit. Those never run. */
 export const changesState = ({ transition }: Asked): boolean =>
@@ -18,6 +20,7 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
     'containers',
     ({ runners = {} }) => Object.values(runners).some(({ kind }) => /^(?:container|dockerfile)$/.test(kind)),
   ],
+  ['contracts', ({ contracts }) => contracts !== undefined],
   ['compile', ({ launch }) => launch?.compiled !== undefined],
   // A migration begins with a backup, and a failed one ends with a restore.
   ['migrations', changesState],
@@ -31,6 +34,10 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
 
 /** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
 const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
+  contracts: 'contracts',
+  'keys.create': 'keys',
+  'keys.newest': 'keys',
+  'keys.rotate': 'keys',
   exec: 'exec',
   'certificates.order': 'acme',
   backups: 'backups',

@@ -1,15 +1,15 @@
 import { carrierFor } from '@idunn/drivers';
-import type { LinuxDrivers } from '@idunn/host';
+import type { Host } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
-/** Refuses, before anything is built, a plan whose drivers this machine lacks. */
+/** Refuses, before anything is built, a plan whose drivers its machine lacks. */
 export async function admitDrivers(
   context: DaemonContext,
-  linux: LinuxDrivers,
+  host: Host,
   plan: AnyPlan,
   builds: boolean,
 ): Promise<Outcome<'admitted'>> {
@@ -21,7 +21,7 @@ export async function admitDrivers(
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
   const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
-    usesOf(context, linux, of.launch?.manager?.driver, of.route, runners);
+    usesOf(context, host, of.launch?.manager?.driver, of.route, runners);
   // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
   // deployment waits.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));

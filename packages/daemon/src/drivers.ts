@@ -182,6 +182,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       secrets,
       release: planning,
       settings: () => fleet.last.fleet,
+      settingsFile: 'fleet.toml',
       hidden: () => hiddenFromSteps(fleet.last.fleet),
       observerEndpoint: (target) =>
         target === OBSERVER_TARGET ? null : { socket: presenceSocket(directories), keyId, publicKey },
@@ -207,9 +208,10 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
-    if (hosts.on(plan.machine) !== hosts.local) return planned;
-    const usable = await admitDrivers(context, linux, plan, request.retained === undefined);
+    const usable = await admitDrivers(context, hosts.on(plan.machine), plan, request.retained === undefined);
     if (!usable.ok) return usable;
+    // An agent has checked its secrets when it accepted the plan.
+    if (hosts.on(plan.machine) !== hosts.local) return planned;
     // A retained release is not built again.
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
     const generated = await generateSecrets(context, plan.target, needed);
@@ -222,7 +224,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async collect(keep, before) {
-      await retireSigners(context);
+      await retireSigners(context, machine.name, host.keys);
       await local.collect(keep, async (one, sealed) => {
         if ((await (await packaged())?.keeps(one)) === true) return false;
         return before?.(one, sealed) ?? true;

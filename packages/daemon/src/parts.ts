@@ -7,7 +7,6 @@ import {
   type TargetStatus,
   type Version,
 } from '@idunn/client';
-import { keyAnswer } from '@idunn/drivers';
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
@@ -40,11 +39,11 @@ import { plannedPolicy } from './fleet/planned-policy.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
 import { graphViews } from './graph/view.ts';
-import { rotateSigner } from './keys/rotation.ts';
+import { createSigner, rotateSigner } from './keys/signers.ts';
 import { readLadder, runCommand } from './ladder.ts';
 import { attendedElsewhere, plannedUser } from './machines/attended.ts';
 import { combinationChecks } from './machines/combinations-check.ts';
-import { placesOfMachine, whyBoundMachineRefuses, whyMachineRefuses } from './machines/refusals.ts';
+import { placesOfMachine, whyMachineRefuses } from './machines/refusals.ts';
 import { firstLink } from './observer/first-link.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
@@ -239,7 +238,7 @@ export function apiParts(
     certificates,
     doctor: async () => [
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
-      ...(await driverChecks(context, drivers.hosts.local.drivers.linux)),
+      ...(await driverChecks(context, drivers.hosts)),
       ...(await proxyChecks(context, drivers.routes)),
       ...(await allowChecks(drivers.hosts.local.drivers.traffic.routes.firewall())),
       ...(await certificates.doctor()),
@@ -251,12 +250,8 @@ export function apiParts(
       const named = keys.map((key) => (key.name === 'authority' ? { ...key, builder } : key));
       return { keys: [...named, ...keysElsewhere(context), ...authorizerKeys(context)], unreadable };
     },
-    async createKey(target) {
-      await fleet.read(target);
-      const why = whyBoundMachineRefuses(context, target, 'key create');
-      return why === null ? keyAnswer(target, await keyring.create(target)) : refused(why);
-    },
-    rotateKey: (target, requester) => rotateSigner(context, target, requester),
+    createKey: (target) => createSigner(context, drivers.hosts, target),
+    rotateKey: (target, requester) => rotateSigner(context, drivers.hosts, target, requester),
     ...authorizationParts(context, drivers.authorizations),
     ...buildParts(context, drivers.builds),
     transferPackage: packageTransfers(context, drivers, engine.releases),

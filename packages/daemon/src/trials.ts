@@ -1,10 +1,12 @@
 import type { RoutePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
-import { type LinuxDrivers, PROXIES } from '@idunn/host';
+import { type Host, PROXIES } from '@idunn/host';
 import { catalogue } from '@idunn/kernel';
-import { compileRoute, fleetOn, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
+import { compileRoute, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
+import type { Hosts } from './machines/hosts.ts';
+import { refusalOfAgent } from './machines/refusals.ts';
 
 const MANAGERS: readonly ManagerContract['driver'][] = ['systemd', 'container', 'nomad'];
 
@@ -16,20 +18,21 @@ export interface DriverUse {
   readonly trial: () => Promise<DriverTrial> | undefined;
 }
 
-/** The drivers that a target needs on this machine. No other driver is tried or loaded. */
+/** The drivers that a target needs on its machine. No other driver is tried or loaded. */
 export function usesOf(
   context: DaemonContext,
-  linux: LinuxDrivers,
+  { upkeep, link }: Host,
   workload: ManagerContract['driver'] | undefined,
   route: RouteContract | null,
   runners: Readonly<Record<string, { readonly kind: string }>>,
 ): readonly DriverUse[] {
   const uses: DriverUse[] = [];
-  if (workload !== undefined) uses.push({ driver: workload, verb: 'runs', trial: () => linux.tryDriver(workload) });
+  if (workload !== undefined) uses.push({ driver: workload, verb: 'runs', trial: () => upkeep.tryDriver?.(workload) });
   if (Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile')) {
-    uses.push({ driver: 'container runner', verb: 'builds', trial: () => linux.tryDriver('container') });
+    uses.push({ driver: 'container runner', verb: 'builds', trial: () => upkeep.tryDriver?.('container') });
   }
-  if (route === null) return uses;
+  // The trials below run on the daemon's own machine.
+  if (route === null || link !== undefined) return uses;
   const carrier = carrierFor(route);
   if (carrier !== 'router') {
     const driver = route.proxy?.driver ?? carrier;
@@ -47,16 +50,25 @@ export function usesOf(
  * Doctor checks that show which targets use each driver, and what the driver proves. Targets with the same result share
  * a line.
  */
-export async function driverChecks(context: DaemonContext, linux: LinuxDrivers): Promise<readonly DoctorCheck[]> {
-  const asked = [...fleetOn(context.fleet.last.fleet, context.machine.name).bindings].flatMap(([target, bound]) => {
+export async function driverChecks(context: DaemonContext, hosts: Hosts): Promise<readonly DoctorCheck[]> {
+  const asked = [...context.fleet.last.fleet.bindings].flatMap(([target, bound]) => {
+    const host = hosts.on(bound.binding.node);
+    const isReachable = bound.binding.node === context.machine.name || host.link?.standing().kind === 'attached';
+    if (!isReachable) return [];
     const { driver } = bound.binding.workload;
     const workload = MANAGERS.find((one) => one === driver);
-    return usesOf(context, linux, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
+    return usesOf(context, host, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
       ...use,
       target,
     }));
   });
-  const tried = await Promise.all(asked.map(async (use) => ({ ...use, trial: await use.trial() })));
+  // The line about the machine reports an agent that has just fallen silent.
+  const unlessSilent = (fault: unknown): undefined => {
+    if (refusalOfAgent(fault) === null) throw fault;
+  };
+  const tried = await Promise.all(
+    asked.map(async (use) => ({ ...use, trial: await use.trial()?.catch(unlessSilent) })),
+  );
   const lines = Map.groupBy(tried, ({ driver, trial }) => JSON.stringify([driver, trial]));
   return [...lines.values()].flatMap((alike): readonly DoctorCheck[] => {
     const [first] = alike;

@@ -5,6 +5,7 @@ import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
+import type { HostKeys } from './keys/keys.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
 import type { CertificatePort, RouteSettingsPort } from './routes/port.ts';
 import type { Runtime } from './runtime/port.ts';
@@ -14,6 +15,8 @@ import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 export interface Host extends MachinePorts {
   readonly logs: LogReader;
   readonly upkeep: HostUpkeep;
+  /** An older agent has none. */
+  readonly keys?: HostKeys;
   /** Absent on Windows, and on an older agent. */
   readonly exec?: ExecPort;
   /** Absent on Windows and on an older agent, as are `restore` and `migration`. */
@@ -28,6 +31,7 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly backups: HostBackups;
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
+  readonly keys: HostKeys;
   readonly doctor: HostDoctor;
   /** What the attendant reports about itself and its programs. */
   readonly attendant: Pick<AttendantDriver, 'status' | 'attended' | 'metrics' | 'link'>;

@@ -2,6 +2,7 @@ export { backupDirectory, prepareBackupDirectory } from './backups/directory.ts'
 export type * from './backups/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
+export type { HostKeys } from './keys/keys.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
 export { ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';

@@ -14,6 +14,7 @@ import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/rele
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
 import type { LocalHost } from './host.ts';
+import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
 import { createReleases } from './release/release.ts';
@@ -77,6 +78,7 @@ export async function openHost<R extends Runtime>(
     site: traffic.site,
     certificates: traffic.certificates,
     routeSettings: traffic.settings,
+    keys: createKeys(keyring),
     facts,
     doctor: createDoctor(attendant, linux),
     attendant,

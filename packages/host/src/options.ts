@@ -26,6 +26,8 @@ export interface HostOptions {
   >;
   /** Called at each use, so an edit of the file needs no restart. */
   readonly settings: () => HostSettings;
+  /** The file that holds the settings, for messages. */
+  readonly settingsFile: string;
   /** The paths that no sandbox may show (I11). */
   readonly hidden: () => readonly string[];
   readonly observerEndpoint: WorkloadDriverOptions['observerEndpoint'];

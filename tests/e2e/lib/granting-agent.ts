@@ -33,11 +33,13 @@ export async function fleetWithAgent(t: TestContext, binding = '') {
     assert.equal(code, expected, `${words.join(' ')}: ${out}${err}`);
     return out + err;
   };
+  /** The rest of agent.toml. The next `grant` writes it. */
+  const owner = { places: [fleet.repository], tables: '' };
   const grant = (...powers: string[]): Promise<void> =>
     writeFile(
       join(folder, 'agent.toml'),
       `schema = "idunn.agent/v1"\ntargets = ["echo"]\npowers = ${JSON.stringify(powers)}\ndirectory = "${home}"
-places = ["${fleet.repository}"]\n[programs]\nnode = "${NODE}"\n`,
+places = ${JSON.stringify(owner.places)}\n[programs]\nnode = "${NODE}"\n${owner.tables}\n`,
     );
   const bind = async (change: (text: string) => string): Promise<void> => {
     const file = join(fleet.directory, 'bindings/echo.toml');
@@ -75,5 +77,5 @@ places = ["${fleet.repository}"]\n[programs]\nnode = "${NODE}"\n`,
     () => log,
     (text) => text.includes('Attached'),
   );
-  return { fleet, daemon, agent, home, said, grant, bind };
+  return { fleet, daemon, agent, home, said, owner, grant, bind };
 }

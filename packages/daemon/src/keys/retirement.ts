@@ -1,13 +1,16 @@
+import type { HostKeys } from '@idunn/host';
 import type { DaemonContext } from '../context.ts';
 import type { RecordReader } from '../records.ts';
 import { readRecord } from '../records.ts';
 import { furtherRecords } from '../replicas.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
-/** Deletes the signers that nothing names any more. A target at which something is at work is left for later. */
-export async function retireSigners({ keyring, store, fleet }: DaemonContext): Promise<void> {
+/** Deletes one machine's signers that nothing uses any more. A target with a transaction is left for later. */
+export async function retireSigners(context: DaemonContext, machine: string, keys: HostKeys): Promise<void> {
+  const { keyring, store, fleet, machines } = context;
   for (const target of fleet.last.targets) {
-    if (keyring.anchors(target).length < 2) continue;
+    const known = machines.entry(machine)?.signers.filter((one) => one.target === target) ?? keyring.anchors(target);
+    if (known.length < 2) continue;
     const record = await readRecord(store, 'target', target);
     if (record === null) continue;
     const { queue, draining, restart, takenBy, stranded } = record;
@@ -16,10 +19,10 @@ export async function retireSigners({ keyring, store, fleet }: DaemonContext): P
     // A replica that has not followed may still sign with an older key.
     const isAlike = (await furtherRecords(store, target)).every((one) => one.admitted?.plan === record.admitted?.plan);
     const inUse = isQuiet && isAlike ? await signerInUse(store, target) : null;
-    if (inUse !== null) await keyring.retire(target, inUse);
+    if (inUse !== null) await machines.keepSigners(machine, target, [inUse, ...(await keys.retire(target, inUse))]);
   }
 }
 
-/** The signer that what is admitted signs with; `null` when nothing is. */
+/** The signer of the admitted build; `null` if no build is admitted. */
 export const signerInUse = async (store: RecordReader, target: string): Promise<string | null> =>
   (await admittedDossier(store, target))?.plan.signer.keyId ?? null;

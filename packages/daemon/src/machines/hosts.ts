@@ -3,6 +3,7 @@ import { refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import type { PackageSource, ReleasePort } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
+import { retireSigners } from '../keys/retirement.ts';
 import type { Agents } from './agents.ts';
 import { remoteLogs } from './logs.ts';
 
@@ -14,16 +15,24 @@ export interface Hosts {
 }
 
 export function createHosts(
-  { machine }: DaemonContext,
+  context: DaemonContext,
   agents: Agents,
   local: Hosts['local'],
   packages: PackageSource,
 ): Hosts {
+  const { machine } = context;
   const made = new Map<RemotePorts, Host>();
   /** Inherits from the remote ports, because their optional members are getters that follow the agent's greeting. */
-  const hostOver = (remote: RemotePorts): Host =>
+  const hostOver = (name: string, remote: RemotePorts): Host =>
     Object.create(remote, {
-      release: { value: releaseOn(local.release, packages, remote) },
+      release: {
+        value: releaseOn(
+          local.release,
+          packages,
+          remote,
+          async () => remote.keys && retireSigners(context, name, remote.keys),
+        ),
+      },
       logs: { value: remoteLogs(remote, machine.ids) },
     });
   return {
@@ -31,7 +40,7 @@ export function createHosts(
     on(name) {
       const remote = agents.at(name);
       if (remote === null) return local;
-      const host = made.get(remote) ?? hostOver(remote);
+      const host = made.get(remote) ?? hostOver(name, remote);
       made.set(remote, host);
       return host;
     },
@@ -39,7 +48,12 @@ export function createHosts(
 }
 
 /** The daemon plans and the agent builds. */
-const releaseOn = (own: ReleasePort, { store }: PackageSource, { release }: RemotePorts): ReleasePort => ({
+const releaseOn = (
+  own: ReleasePort,
+  { store }: PackageSource,
+  { release }: RemotePorts,
+  beforeCollect: () => Promise<void>,
+): ReleasePort => ({
   ...own,
   materialize: (...asked) => release.materialize(...asked),
   installed: (digest) => release.installed(digest),
@@ -54,10 +68,12 @@ const releaseOn = (own: ReleasePort, { store }: PackageSource, { release }: Remo
     }
     return sealed;
   },
-  collect: (keep, before) =>
-    release.collect(keep, async (digest, sealed) => {
+  async collect(keep, before) {
+    await beforeCollect();
+    await release.collect(keep, async (digest, sealed) => {
       const isAgreed = (await before?.(digest, sealed)) ?? true;
       if (isAgreed) await store.goneElsewhere(digest);
       return isAgreed;
-    }),
+    });
+  },
 });

@@ -8,7 +8,7 @@ import {
   unreadForRoute,
   type Welcome,
 } from '@idunn/machine';
-import { type OtherMachine, plannedSecrets } from '@idunn/release';
+import { type OtherMachine, type Plan, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
@@ -18,6 +18,14 @@ export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
 export { urlOf } from './listener.ts';
 
 const CLOCK_SET_MS = 1_000;
+
+/** An agent without `upkeep.tryDriver` would accept a plan with these, and fail at the build or the start. */
+const wholeHostFields = ({ launch, runners, contracts }: Plan): string[] => [
+  ...(launch.manager === undefined ? [] : [`the driver ${launch.manager.driver}`]),
+  ...(launch.compiled === undefined ? [] : ['compiled files']),
+  ...(contracts === undefined ? [] : ['contracts']),
+  ...Object.values(runners).flatMap(({ kind }) => (/^(?:container|dockerfile)$/.test(kind) ? [`${kind} runners`] : [])),
+];
 
 /** The hub with its listener, and the ports of each machine over it. Only a fleet that uses it loads this file. */
 export class RunningHub {
@@ -92,7 +100,7 @@ export class RunningHub {
 
   forPlanning(name: string): Outcome<OtherMachine> {
     const { machines } = this.#context;
-    const { host, release, workload } = this.portsOf(name);
+    const { host, release, workload, upkeep } = this.portsOf(name);
     if (machines.entry(name)?.removed !== null) {
       const remedy = `Name another machine in the binding, or run idunn machine add ${name}.`;
       return refused(refusal('machine-removed', `${name} was removed from the fleet.`, { remedy }));
@@ -103,7 +111,8 @@ export class RunningHub {
       installed: (digest) => release.installed(digest),
       accepts: async (plan) => {
         const { version = 'unknown', reads = [] } = this.hub.caller(name).greeting() ?? {};
-        const unread = [...unreadBy(reads), ...unreadForRoute(plan, reads)].join(', ');
+        const lacking = upkeep.tryDriver === undefined ? wholeHostFields(plan) : [];
+        const unread = [...unreadBy(reads), ...unreadForRoute(plan, reads), ...lacking].join(', ');
         if (unread !== '')
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));
         // The agent checks that it can read every secret.

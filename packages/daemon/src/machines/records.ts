@@ -102,6 +102,15 @@ export class MachineRecords implements MachineRegistry {
     });
   }
 
+  /** Stops trusting the target's other signers on that machine. It keeps at least one, so `visitedBy` stays true. */
+  async keepSigners(name: string, target: string, keyIds: readonly string[]): Promise<void> {
+    await this.change(name, (record) => {
+      const kept = record?.signers.filter((one) => one.target !== target || keyIds.includes(one.keyId)) ?? [];
+      const isChange = kept.length !== record?.signers.length && kept.some((one) => one.target === target);
+      return record !== null && isChange ? { ...record, signers: kept } : null;
+    });
+  }
+
   /** The machines that a target has been planned for since it was last removed. */
   visitedBy(target: string): readonly string[] {
     return this.entries().flatMap(({ name, signers }) => (signers.some((one) => one.target === target) ? [name] : []));

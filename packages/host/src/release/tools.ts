@@ -25,7 +25,7 @@ export interface Tools {
 }
 
 export function createTools(
-  { directories, settings, key, warn, clock, ids }: HostOptions,
+  { directories, settings, settingsFile, key, warn, clock, ids }: HostOptions,
   sandbox: LinuxDrivers['steps'],
   local: Pick<ReleasePort, 'seal' | 'installed'>,
   digests: DigestMemo,
@@ -44,7 +44,7 @@ export function createTools(
   };
   const cache = createCompiledCache({ releases, key: key.signingKey, clock, workbench, digests, machine: facts });
   return {
-    contracts: createContractChecker(() => settings().checkers ?? {}, workbench),
+    contracts: createContractChecker(() => settings().checkers ?? {}, workbench, settingsFile),
     async seal(plan, signal, progress) {
       const sealed = await local.seal(plan, signal, progress);
       if (!sealed.ok || plan.launch?.compiled === undefined) return sealed;

@@ -49,7 +49,7 @@ export interface LinuxDrivers {
   /** Starts a real sandbox, as the runner of a step would. */
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
   /** Checks that the program behind a driver is there and usable. */
-  tryDriver(driver: ManagerContract['driver']): Promise<DriverTrial>;
+  readonly tryDriver: (driver: ManagerContract['driver']) => Promise<DriverTrial>;
   /** Removes, in the background, the build containers that a crash left. */
   endLeftoverBuilds(): void;
 }

@@ -1,6 +1,7 @@
+import type { DriverTrial } from '@idunn/drivers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AuditCheck, LaunchContract, Plan, StateContract } from '@idunn/release';
+import type { AuditCheck, LaunchContract, ManagerContract, Plan, StateContract } from '@idunn/release';
 
 export interface HostAuditRequest {
   readonly plan: Plan;
@@ -55,6 +56,8 @@ export interface HostUpkeep {
   attended(target: string): Promise<readonly AttendedProgram[]>;
   /** Reads every byte of the release, and checks its provenance by the machine's key. */
   audit(target: string, asked: HostAuditRequest, signal: AbortSignal): Promise<ReleaseFindings>;
+  /** Checks that a process manager is there and usable. Absent on Windows, and on an agent that loads no managers. */
+  tryDriver?(driver: ManagerContract['driver']): Promise<DriverTrial>;
   releaseDirectory(target: string, release: Digest): Promise<string>;
   /** Each path with its links followed; `null` for one that is not there. */
   realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;

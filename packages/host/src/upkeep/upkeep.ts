@@ -57,6 +57,7 @@ export function createUpkeep(
         ),
       };
     },
+    ...(linux && { tryDriver: (driver) => linux.tryDriver(driver) }),
     releaseDirectory: async (_target, release) => releaseDirectory(directories.releases, release),
     realPaths: (_target, paths) => Promise.all(paths.map((path) => realpath(path).catch(() => null))),
     closeState: (_target, state) => lease.release(state).then(() => null),

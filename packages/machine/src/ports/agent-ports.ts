@@ -7,9 +7,9 @@ import type {
   RoutePort,
   WorkloadPort,
 } from '@idunn/authority';
-import type { CertificatePort, ExecPort, HostBackups, RouteSettingsPort } from '@idunn/host';
+import type { CertificatePort, ExecPort, HostBackups, HostKeys, RouteSettingsPort } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
-import type { HostPort, Plan, ReleasePort } from '@idunn/release';
+import type { ContractPort, HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { SecretsPort } from './secret-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
 
@@ -39,6 +39,8 @@ export interface AgentPorts {
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;
   readonly secrets?: SecretsPort;
+  readonly contracts?: ContractPort;
+  readonly keys?: HostKeys;
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
 }

@@ -3,7 +3,9 @@ import type { Plan } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { certificates } from './certificate-calls.ts';
+import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
+import { keys } from './key-calls.ts';
 import { lease } from './lease-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
@@ -53,6 +55,8 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   migration,
   restore,
   secrets,
+  contracts,
+  keys,
   upkeep,
   exec: execRows,
   agent,
@@ -94,6 +98,8 @@ export const OPTIONAL_PORTS = [
   'migration',
   'restore',
   'secrets',
+  'contracts',
+  'keys',
 ] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */

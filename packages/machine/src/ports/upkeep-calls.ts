@@ -52,6 +52,15 @@ export const upkeep: CallRows<UpkeepPort> = {
     about,
     long: 'own',
   },
+  tryDriver: {
+    args: z.tuple([z.enum(['systemd', 'container', 'nomad'])]),
+    answer: z.union([
+      object({ kind: z.literal('usable'), version: text, proves: text, limit: text.exactOptional() }),
+      object({ kind: z.enum(['missing', 'unusable']), because: text, remedy: text }),
+    ]),
+    about: () => ({}),
+    optional: true,
+  },
   releaseDirectory: { args: z.tuple([name, digest]), answer: text, about },
   realPaths: { args: z.tuple([name, list(text)]), answer: list(text.nullable()), about },
   closeState: { args: z.tuple([name, state]), answer: z.null(), about: (target, of) => ({ target, state: of }) },

@@ -49,15 +49,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     migration: MIGRATE_AT_START,
     'release-command': START_SCRIPT,
     offsite: OWN_MACHINE,
-    // Runtimes and builds
-    systemd: PROCESS_DRIVER,
-    container: OWN_MACHINE,
-    nomad: PROCESS_DRIVER,
-    compiled: NO_COMPILE,
-    'container-steps': 'Use a runner of kind "bubblewrap".',
-    dockerfile: OWN_MACHINE,
-    contracts: OWN_MACHINE,
-    keys: 'The agent creates the signer of each of its targets itself.',
     // Streams
     prebuilt: FROM_ORIGIN,
     push: FROM_ORIGIN,

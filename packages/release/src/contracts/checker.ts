@@ -11,17 +11,21 @@ const WORDS = { lines: 30, characters: 300 };
 const unknown = (because: string, words: readonly string[] = []): Outcome<ContractVerdict> =>
   ok({ verdict: 'unknown', because, words });
 
-/** `checkers` is asked at each comparison, so an edit of fleet.toml needs no new plan. */
-export const createContractChecker = (checkers: () => Checkers, workbench: Workbench): ContractPort => ({
+/** `checkers` is asked at each comparison, so an edit of `file` needs no new plan. */
+export const createContractChecker = (
+  checkers: () => Checkers,
+  workbench: Workbench,
+  file = 'fleet.toml',
+): ContractPort => ({
   async check({ target, old, next }, signal) {
     const all = checkers();
     const checker = Object.hasOwn(all, old.kind) ? all[old.kind] : undefined;
-    if (checker === undefined) return unknown(`fleet.toml has no [checker.${old.kind}]`);
+    if (checker === undefined) return unknown(`${file} has no [checker.${old.kind}]`);
     const judged = await orDiskRefusal<ContractVerdict>('Copying it', () =>
       workbench(target, async (bench) => {
         for (const [side, document] of Object.entries({ old, new: next })) {
-          for (const [path, file] of document.files) {
-            if (await bench.place(document, file, `both/${side}/${path}`)) continue;
+          for (const [path, sealed] of document.files) {
+            if (await bench.place(document, sealed, `both/${side}/${path}`)) continue;
             return unknown(`${path} of the ${side} release is missing, or is not what was sealed`);
           }
         }

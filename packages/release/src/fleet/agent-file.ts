@@ -6,6 +6,9 @@ import { isFault, parseDocument } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { machinePath, program, target } from '../configuration/fields.ts';
 import { parseSections } from '../configuration/sections.ts';
+import { checkersTable } from './checkers.ts';
+import { containersTable } from './containers.ts';
+import { nomadTable } from './nomad.ts';
 import { registryTable } from './registry.ts';
 
 const LIST_LIMIT = 1_024;
@@ -28,6 +31,8 @@ export const AGENT_POWERS = [
   'containers',
   'nomad',
   'compile',
+  'contracts',
+  'keys',
   'exec',
   'route',
   'acme',
@@ -62,6 +67,9 @@ export const agentShape = {
       }),
     )
     .default({}),
+  containers: containersTable.optional(),
+  nomad: nomadTable.optional(),
+  checker: checkersTable.optional(),
   registry: registryTable
     .omit({ plain_media_types: true })
     .extend({ auth_file: ownPath.optional(), ca_file: caFile })

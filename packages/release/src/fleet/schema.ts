@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
 import { checkersTable } from './checkers.ts';
+import { containersTable } from './containers.ts';
 import { haproxyTable } from './haproxy.ts';
 import { machinesTable } from './machines.ts';
 import { nginxTable } from './nginx.ts';
@@ -78,8 +79,7 @@ export const fleetShape = {
       origin_owners: z.array(account).max(64).default([]),
     })
     .default({ origin_owners: [] }),
-  /** The API socket of Podman or Docker. */
-  containers: z.strictObject({ socket: word.min(1).max(107).startsWith('/', 'an absolute path') }).optional(),
+  containers: containersTable.optional(),
   acme: z
     .strictObject({
       directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),

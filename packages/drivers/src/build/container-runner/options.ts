@@ -1,7 +1,7 @@
 import type { StepSurroundings } from '../runner/step.ts';
 
 export interface ContainerRunnerOptions extends StepSurroundings {
-  /** The container engine's socket, as currently set in fleet.toml. */
+  /** The container engine's socket, as currently set in fleet.toml or agent.toml. */
   readonly socket: () => Promise<string>;
   /** The user that Idunn runs as. */
   readonly uid: number;

@@ -44,7 +44,7 @@ export interface NomadOptions {
   readonly fleet: string;
   /** The fleet's runtime directory. */
   readonly runtime: string;
-  /** As fleet.toml says now. */
+  /** The current `[nomad]` table. */
   readonly settings: () => NomadSettings;
   readonly timers: Timers;
 }

@@ -18,7 +18,7 @@ export type NomadNode = z.infer<typeof node>;
 /** Without control groups Nomad counts resources and enforces none. */
 export const enforcesResources = ({ Attributes }: NomadNode): boolean => Attributes['os.cgroups.version'] !== undefined;
 
-/** The node of the agent that fleet.toml names, if it can take an allocation now. */
+/** The node of the Nomad agent that `[nomad]` names, if it can take an allocation now. */
 export async function usableNode(settings: NomadSettings): Promise<Outcome<NomadNode>> {
   const self = await askNomad(settings, 'agent/self', agent);
   if (!self.ok) return self;

@@ -4,7 +4,7 @@ export const containersErrors = entries({
   'container-engine-unreachable': {
     reason: 'The container engine does not answer at its socket.',
     remedy:
-      'Start it, as with systemctl enable --now podman.socket, or name its socket as containers.socket in fleet.toml.',
+      'Start it, as with systemctl enable --now podman.socket, or set containers.socket in fleet.toml or agent.toml.',
     ...SYSTEM_RETRYABLE,
   },
   'container-engine-refused': {

@@ -3,7 +3,7 @@ import { entries, SYSTEM_FINAL, USER_FINAL } from '../entry.ts';
 export const nomadErrors = entries({
   'nomad-request-refused': {
     reason: 'Nomad answered a request with an error.',
-    remedy: 'Check [nomad] in fleet.toml. After a 403, give the token the policy in docs/nomad.md.',
+    remedy: 'Check [nomad] in fleet.toml or agent.toml. After a 403, give the token the policy in docs/nomad.md.',
     ...USER_FINAL,
   },
   'nomad-node-unusable': {
