@@ -6,8 +6,8 @@ import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused
 import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
 import { localPackages, type Plan, plannedSecrets } from '@idunn/release';
+import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
-import { createGuard, guardedHost } from './guard.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
 import { receiveSecrets } from './secrets.ts';
@@ -44,7 +44,7 @@ const noFleet = (): never => {
   throw new TypeError('an agent has no bindings');
 };
 
-/** Opens the host, serves it behind the guard, and takes over the programs that run. */
+/** Opens the host, serves it behind the authorizer, and takes over the programs that run. */
 export async function composeAgent(home: AgentHome, { enrolment, keyring, key, log }: Standing) {
   const { config, directories, system, environment, clock, timers, ids } = home;
   const { fleet, machine } = enrolment;
@@ -126,13 +126,13 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
 
   const context = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
-  const guarded = guardedHost(context, ownFacts, (one) => keyring.admit(one));
+  const authorized = authorizedHost(context, ownFacts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
     ...(drivers.linux === undefined ? everywhere : { ...served, backups, secrets: received.port }),
     release: { ...host.release, accepts },
     host: {
       async look(asked) {
-        const facts = await guarded.look(asked);
+        const facts = await authorized.look(asked);
         if (facts.ungranted !== undefined) logWhy(facts.ungranted);
         return facts;
       },
@@ -153,12 +153,12 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       },
     },
   };
-  const guard = createGuard(context);
+  const authorize = createAuthorizer(context);
   const callee = servePorts(ports, {
     clock,
     timers,
-    async guard(call) {
-      const why = await guard(call);
+    async authorize(call) {
+      const why = await authorize(call);
       if (why !== null) logWhy(why);
       else if (LOGGED.has(call.method)) log('request', [call.method, call.target, call.activation].join(' ').trim());
       return why;

@@ -168,13 +168,13 @@ test('a field that the agent does not know is refused by name, however deep it l
   assert.equal((await remote.workload.find('game', '../other')).kind, 'unknown');
 });
 
-test('the guard’s refusal arrives in the words of each method, and nothing is carried out', async (t) => {
+test('the authorizer’s refusal arrives in the words of each method, and nothing is carried out', async (t) => {
   const why = refusal('target-unknown', 'Not granted.');
   const never = () => assert.fail('it was carried out');
   const { remote } = await bench(
     t,
     { workload: { stop: never, retire: never }, channel: { open: never, lastReading: never } },
-    { guard: (call) => (call.target === 'game' || call.activation === activation ? why : null) },
+    { authorize: (call) => (call.target === 'game' || call.activation === activation ? why : null) },
   );
   assert.deepEqual(await remote.channel.open(handle), { ok: false, refusal: why });
   assert.equal((await remote.workload.stop(handle, 0)).kind, 'unknown');

@@ -18,7 +18,7 @@ export interface ServeOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Runs before every call. If it returns a refusal, that is the reply and the call does not run. */
-  readonly guard?: (call: CallSubject & { readonly method: string }) => Refusal | null | Promise<Refusal | null>;
+  readonly authorize?: (call: CallSubject & { readonly method: string }) => Refusal | null | Promise<Refusal | null>;
   readonly welcomed?: (welcome: Welcome) => void;
 }
 
@@ -104,7 +104,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
       return apply(signal, notes.add).finally(notes.end);
     };
     return inTurn(row.turn, subject, async () => {
-      const refused = (await options.guard?.({ method, ...subject })) ?? null;
+      const refused = (await options.authorize?.({ method, ...subject })) ?? null;
       if (refused !== null) return { refusal: refused };
       const value = await (row.long === 'shared' ? shared(`${method} ${subject.target}`, args, deps, act) : act(deps));
       return { value: value ?? null };

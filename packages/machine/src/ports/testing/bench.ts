@@ -69,7 +69,7 @@ function driversOf(program: { lives: boolean }, clock: Clock, more: SomePorts) {
 export async function bench(
   t: TestContext,
   more: SomePorts = {},
-  { guard, presenceSocket }: Pick<ServeOptions, 'guard'> & { readonly presenceSocket?: string } = {},
+  { authorize, presenceSocket }: Pick<ServeOptions, 'authorize'> & { readonly presenceSocket?: string } = {},
 ) {
   const time = new FakeTime();
   const { clock } = time;
@@ -79,7 +79,7 @@ export async function bench(
     const drivers = driversOf(program, agentClock, more);
     return {
       ...drivers,
-      served: servePorts(drivers.ports, { clock: agentClock, timers: time, ...(guard && { guard }) }),
+      served: servePorts(drivers.ports, { clock: agentClock, timers: time, ...(authorize && { authorize }) }),
     };
   }
   const first = agent();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { absent, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { faultsOf, type HostQuestions, type Plan } from '@idunn/release';
-import { createGuard, guardedHost } from './guard.ts';
+import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { openHome } from './home.ts';
 import { linuxSystem } from './linux.ts';
 
@@ -20,7 +20,7 @@ const { target, launch, state, health } = plan;
 const start = { method: 'workload.start', target, launch, state };
 
 function machine(t: TestContext, ...lines: string[]) {
-  const top = realpathSync(mkdtempSync(join(tmpdir(), 'idunn-guard-')));
+  const top = realpathSync(mkdtempSync(join(tmpdir(), 'idunn-grants-')));
   t.after(() => rmSync(top, { recursive: true }));
   const [file, directory] = [join(top, 'agent.toml'), join(top, 'ümlaut dir')];
   const write = (...granted: string[]): void =>
@@ -37,23 +37,23 @@ function machine(t: TestContext, ...lines: string[]) {
     machine: 'raven',
     wasGranted: (one: string) => one === target,
   };
-  const guard = createGuard(context);
-  const codeOf = async (call: Parameters<typeof guard>[0]) => (await guard(call))?.code ?? null;
-  return { top, directory, context, write, guard, codeOf };
+  const authorize = createAuthorizer(context);
+  const codeOf = async (call: Parameters<typeof authorize>[0]) => (await authorize(call))?.code ?? null;
+  return { top, directory, context, write, authorize, codeOf };
 }
 
 test('a refused plan names the lines that make the agent accept it, and they count at once', async (t) => {
-  const { guard, write } = machine(t, 'targets = ["other"]');
-  const why = await guard({ method: 'release.accepts', target, plan });
+  const { authorize, write } = machine(t, 'targets = ["other"]');
+  const why = await authorize({ method: 'release.accepts', target, plan });
   assert.ok(why !== null);
   const { lines } = why.detail as { lines: string[] };
   assert.deepEqual(lines, ['targets = ["other", "ghostlight"]', ALL[2], ALL[1], ...NODE]);
   write(...lines);
-  assert.equal(await guard({ method: 'release.accepts', target, plan }), null);
+  assert.equal(await authorize({ method: 'release.accepts', target, plan }), null);
 });
 
 test('each program of the machine must be named, wherever the plan has it', async (t) => {
-  const { guard } = machine(t, ...ALL, ...NODE);
+  const { authorize } = machine(t, ...ALL, ...NODE);
   assert.ok(launch.program.kind === 'interpreter');
   const program = { ...launch.program, origin: 'host', path: '/opt/other' } as const;
   const schedule = { cron: '* * * * *', timeZone: 'UTC' };
@@ -85,18 +85,18 @@ test('each program of the machine must be named, wherever the plan has it', asyn
     { ...start, method: 'workload.mint', health: probed },
     { method: 'release.seal', target, plan: { ...plan, runners: { build } } },
   ]) {
-    assert.match((await guard(call))?.reason ?? '', /has not granted \/opt\/other\.$/);
+    assert.match((await authorize(call))?.reason ?? '', /has not granted \/opt\/other\.$/);
   }
 });
 
 test('a manager needs its power, and a place for each mount, device and store', async (t) => {
-  const { guard, write } = machine(t, ...ALL, ...NODE);
+  const { authorize, write } = machine(t, ...ALL, ...NODE);
   const reaches = { mounts: [{ source: '/srv/shown', destination: '/a', writable: false }], devices: ['/dev/kvm'] };
   const stores = [{ path: '../other', mount: '/data' }];
   const container = { driver: 'container', network: 'none', scratch: [], stores, ...reaches } as const;
   const systemd = { driver: 'systemd', namespace: null, dynamicUser: true, relaxed: [], ...reaches } as const;
   const lacks = async (manager: typeof container | typeof systemd) =>
-    (await guard({ ...start, launch: { ...launch, manager } }))?.reason.split('granted ')[1];
+    (await authorize({ ...start, launch: { ...launch, manager } }))?.reason.split('granted ')[1];
   assert.equal(await lacks(container), 'the power containers, /srv/other, /srv/shown, /dev/kvm.');
   assert.equal(await lacks(systemd), 'the power systemd, /srv/shown, /dev/kvm.');
   write(ALL[0] ?? '', `places = ["/srv", "/dev/kvm", "${SECRET}"]`, 'powers = ["systemd"]', ...NODE);
@@ -118,7 +118,7 @@ test('a state lies in the directory or a place, never in the agent’s own files
 });
 
 test('a route needs its powers and its certificate files, and only the built-in router carries it', async (t) => {
-  const { guard, codeOf, write } = machine(t, 'targets = ["ghostlight"]');
+  const { authorize, codeOf, write } = machine(t, 'targets = ["ghostlight"]');
   const stage = (more: object) => ({
     method: 'route.stage',
     target,
@@ -126,7 +126,7 @@ test('a route needs its powers and its certificate files, and only the built-in 
   });
   const tls = { acme: true, certificates: [{ certificate: '/srv/a.pem', key: '/srv/a.key' }] };
   const all = /the power route, the power acme, the power firewall, \/srv\/a\.pem, \/srv\/a\.key\.$/;
-  assert.match((await guard(stage({ tls, firewall: true })))?.reason ?? '', all);
+  assert.match((await authorize(stage({ tls, firewall: true })))?.reason ?? '', all);
   assert.equal(await codeOf({ method: 'route.remove' }), null);
   write(...ALL);
   assert.equal(await codeOf(stage({})), null);
@@ -144,22 +144,22 @@ test('a target that was taken out can be stopped and not started; one that was n
 });
 
 test('a fault in the file refuses new plans with its line, and no restart', async (t) => {
-  const { write, guard } = machine(t, ...ALL, ...NODE);
+  const { write, authorize } = machine(t, ...ALL, ...NODE);
   write('tragets = []');
-  const why = await guard({ method: 'release.accepts', target, plan });
+  const why = await authorize({ method: 'release.accepts', target, plan });
   assert.ok(why !== null);
   assert.deepEqual(
     faultsOf(why).map(({ code, line }) => [code, line]),
     [['unknown-field', 3]],
   );
-  assert.equal(await guard(start), null);
+  assert.equal(await authorize(start), null);
 });
 
 test('a field of the top level is not taken for a program', async (t) => {
-  const { write, guard } = machine(t);
+  const { write, authorize } = machine(t);
   for (const line of ['directory = "/srv/idunn"', 'places = ["/srv/idunn"]']) {
     write(...ALL, ...NODE, line);
-    assert.match((await guard({ method: 'release.accepts', target, plan }))?.reason ?? '', /above the first/);
+    assert.match((await authorize({ method: 'release.accepts', target, plan }))?.reason ?? '', /above the first/);
   }
 });
 
@@ -186,7 +186,7 @@ test('a look reaches no path that is not granted, and makes no signer then', asy
     looked.push(asked);
     return nothing;
   };
-  const host = guardedHost(context, { look }, async (one) => admitted.push(one));
+  const host = authorizedHost(context, { look }, async (one) => admitted.push(one));
   const none = { target, interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
   const elsewhere = ['/srv/elsewhere'];
   for (const asked of [
@@ -227,11 +227,11 @@ test('a withdrawn target is not restored, and a migration can still be ended wit
 });
 
 test('a migration needs its powers and its interpreter only if the binding permits it', async (t) => {
-  const { guard } = machine(t, ...ALL, ...NODE);
+  const { authorize } = machine(t, ...ALL, ...NODE);
   const run = { program: { ...launch.program, origin: 'host', path: '/opt/other' }, args: [] };
   const linesFor = async (kind: string) => {
     const migrating = { ...plan, transition: { kind, migrations: [{ run }] } } as unknown as Plan;
-    return (await guard({ method: 'release.accepts', target, plan: migrating }))?.detail;
+    return (await authorize({ method: 'release.accepts', target, plan: migrating }))?.detail;
   };
   assert.equal(await linesFor('none'), undefined);
   const lines = ['powers = ["migrations", "backups", "restore"]', '[programs]', 'other = "/opt/other"'];

@@ -5,7 +5,7 @@ import { backupPaths, Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfCall } from './powers.ts';
 
-export interface GuardContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
+export interface AuthorizerContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
   readonly system: Pick<AgentHome['system'], 'checkReplaced'>;
   readonly machine: string;
   /** True if the target has a signer on this machine, which means that it was granted at some time. */
@@ -21,8 +21,8 @@ const OWN_RECORDS = /^workload\.(?:find|running|isParentGone|retire)$|^upkeep\.(
  * Authorizes every call. A call that builds or starts something needs the current grants. A target that was once
  * granted can still be watched and stopped, or else nobody could end it.
  */
-export function createGuard(
-  context: GuardContext,
+export function createAuthorizer(
+  context: AuthorizerContext,
 ): (call: CallSubject & { readonly method: string }) => Promise<Refusal | null> {
   return async (call) => {
     const { method, plan, launch, target, state } = call;
@@ -51,8 +51,8 @@ export function createGuard(
 }
 
 /** Inspects only what agent.toml grants, and creates the signer of a granted target. */
-export function guardedHost(
-  context: GuardContext,
+export function authorizedHost(
+  context: AuthorizerContext,
   host: HostPort,
   admit: (target: string) => Promise<unknown>,
 ): HostPort {
