@@ -210,7 +210,7 @@ test('a backup path needs a place, unless it lies in the agent’s own directory
   const own = join(directory, 'agent/backups', target);
   const check = (file: string) => codeOf({ method: 'backups.check', target, state, backups: [file] });
   assert.equal(await check(join(own, 'one.tar.gz')), 'agent-not-granted');
-  write(...ALL, 'powers = ["backups"]');
+  write(...ALL.slice(0, 2), 'powers = ["backups"]');
   mkdirSync(own, { recursive: true });
   symlinkSync(top, join(own, 'link'));
   for (const file of [join(own, 'one.tar.gz'), join(directory, 'data/one.tar.gz')])
@@ -234,6 +234,6 @@ test('a migration needs its powers and its interpreter only if the binding permi
     return (await authorize({ method: 'release.accepts', target, plan: migrating }))?.detail;
   };
   assert.equal(await linesFor('none'), undefined);
-  const lines = ['powers = ["migrations", "backups", "restore"]', '[programs]', 'other = "/opt/other"'];
+  const lines = ['powers = ["route", "migrations", "backups", "restore"]', '[programs]', 'other = "/opt/other"'];
   assert.deepEqual(await linesFor('migrate'), { lines });
 });

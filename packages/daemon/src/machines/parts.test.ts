@@ -75,7 +75,7 @@ test('a machine is added, joins, is removed and added again, and the daemon neve
   assert.deepEqual([await joinWith(lost), await joinWith(second)], ['join-code-wrong', 'ok']);
   assert.deepEqual([await state(), parts.of('app')?.state], ['silent', 'silent']);
   assert.equal(codeOf(await parts.add('raven', BY)), 'machine-exists');
-  const plan = { target: 'app' } as Parameters<ReturnType<typeof planning>['accepts']>[0];
+  const plan = { target: 'app', launch: {}, runners: {} } as Parameters<ReturnType<typeof planning>['accepts']>[0];
   const planning = () => must(agents.forPlanning('raven') ?? assert.fail());
   assert.equal(codeOf(await planning().accepts(plan)), 'agent-too-old');
 

@@ -9,7 +9,6 @@ const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
 const OWN_TARGET = 'Deploy the program as a target of its own.';
-const NO_COMPILE = 'Take compile = true out of the binding; the program then runs the sealed files.';
 const FROM_ORIGIN = 'Let the machine build the commit from an origin, or deploy an OCI package.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */

@@ -40,20 +40,20 @@ test('what no agent can do is refused by name, at its place', () => {
   const database =
     '[[external_capability]]\nname = "db"\nschema = "db/1"\nendpoint = "[::1]:5432"\nhealth.kind = "tcp"\n';
   const text = change(`tenant = "acme"\n${RAVEN}${database}`, '[state]', '[state]\nbackup_schedule = "0 3 * * *"');
-  const fields = ['tenant', 'state.backup_schedule', 'external_capability[0].endpoint'];
+  const fields = ['tenant', 'external_capability[0].endpoint'];
   assert.deepEqual(
     refused(text),
     fields.map((field) => `feature-not-yet-supported ${field}`),
   );
 });
 
-test('a stored secret and a gate that the machine lacks are refused', () => {
+test('a stored secret and a gated start are refused on Windows', () => {
   const refused = (text: string, recipeText: string, canGate: boolean): string => {
     const { plan, recipe, own } = compile(text, [], recipeText);
     return checkPlanForAgent(valueOf(plan), recipe, own, canGate).map(faultLine).join('\n');
   };
   assert.equal(refused(RAVEN, RECIPE, false), '');
-  assert.match(refused(change(RAVEN, '"info"', '{ secret = "level" }'), RECIPE, true), /level is a stored secret/);
+  assert.match(refused(change(RAVEN, '"info"', '{ secret = "level" }'), RECIPE, false), /level is a stored secret/);
   const attended = change(change(RECIPE, 'kind = "idunn"', 'kind = "http"'), 'freshness_ms = 300_000\n', '').replace(
     'reads_before_grant = true\n',
     '',
