@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { addAttended } from './lib/attended.ts';
+import { begin } from './lib/begin.ts';
 import { type Fleet, IDUNN, makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
@@ -39,24 +39,6 @@ for await (const line of createInterface({ input: process.stdin })) {
   catch (error) { console.log(error.message); }
 }
 `;
-
-/** A program that runs, with what it has printed so far. */
-function begin(program: string, words: readonly string[]) {
-  const child = spawn(program, words);
-  const [out, err]: [Buffer[], Buffer[]] = [[], []];
-  child.stdout.on('data', (bytes: Buffer) => out.push(bytes));
-  child.stderr.on('data', (bytes: Buffer) => err.push(bytes));
-  const ended = once(child, 'close').then(([code]) => {
-    const bytes = Buffer.concat(out);
-    return { code: code as number | null, bytes, out: String(bytes), err: String(Buffer.concat(err)) };
-  });
-  const says = (what: RegExp) =>
-    until(
-      () => String(Buffer.concat([...out, ...err])),
-      (text) => what.test(text),
-    );
-  return { child, ended, says };
-}
 
 /** The commands and keepers of these runs that are left. */
 const leftOf = (runs: readonly string[]): readonly string[] =>

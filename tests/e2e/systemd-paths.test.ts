@@ -133,15 +133,14 @@ test('units of systemd open /dev/stdout, and write scratch paths and stores in t
     assert.match(await sh('journalctl --sync; journalctl --identifier=shop'), lines);
   }
 
-  await t.test('a release command needs a bound user, who gets the same stores and new scratch paths', async () => {
+  await t.test('a release command gets the same stores and new scratch paths', async () => {
     const edit = async (table: string, line: string): Promise<void> =>
       writeFile(server.path(BINDING), (await readFile(server.path(BINDING), 'utf8')).replace(table, `$&\n${line}`));
     const recipe = `${RECIPE}[release_command]\n${runs('release')}\n`;
     await writeFile(server.path('/opt/src/shop/deployment/idunn/recipe.toml'), recipe);
     await edit('[state]', 'transition = "migrate"');
-    await assert.rejects(sh(`${COMMIT}; idunn up shop`), /needs a user in \[workload\]/);
     await edit('[workload]', 'user = "keeper"');
-    await sh('useradd --system keeper; idunn up shop');
+    await sh(`${COMMIT}; useradd --system keeper; idunn up shop`);
     const { rows, scratch } = await whenWorking();
     assert.deepEqual([rows, scratch], [`${roles} release web worker`, 'sealed web worker']);
   });

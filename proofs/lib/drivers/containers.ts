@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
-import { configurePodman, writeImageArchive } from '../../../tests/e2e/lib/podman.ts';
+import { configurePodman, startPodmanIn, writeImageArchive } from '../../../tests/e2e/lib/podman.ts';
 import type { Server } from '../../../tests/e2e/lib/server.ts';
 import { type Drivers, REPOSITORY } from './stage.ts';
 
@@ -24,11 +24,9 @@ export async function inContainers(scope: Pick<Scope, 'after'>) {
 async function runInImage(server: Server, home: string, environment: Readonly<Record<string, string>>): Promise<void> {
   const archive = join(home, 'node.tar');
   const id = await writeImageArchive(archive, { programs: [process.execPath] }, 'localhost/node:made');
-  const variables = Object.keys(environment).map((name) => `--setenv=${name}`);
+  await startPodmanIn(server, home, environment);
   const digest = await server.sh(
-    `systemd-run --quiet --unit=engine -p Delegate=yes -p KillMode=process ${variables.join(' ')} \\
-       podman system service --time=0 unix://${home}/api.sock
-     podman load --quiet --input ${archive} >&2
+    `podman load --quiet --input ${archive} >&2
      podman image inspect --format '{{.Digest}}' ${id}`,
     { environment },
   );

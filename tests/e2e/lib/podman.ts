@@ -9,6 +9,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import type { Scope } from './fleet.ts';
+import type { Server } from './server.ts';
 import { until } from './until.ts';
 
 const run = promisify(execFile);
@@ -79,6 +80,20 @@ runc = ["/usr/sbin/runc"]`,
   await writeFile(join(home, 'networks/podman.conflist'), JSON.stringify(network));
   for (const [name, text] of Object.entries(files)) await writeFile(join(home, name), `${text}\n`);
   return Object.fromEntries(Object.keys(files).map((name) => [name, join(home, name)]));
+}
+
+/** Starts the API in a booted server that shares `home`, on `home`/api.sock. */
+export async function startPodmanIn(server: Server, home: string, environment: Readonly<Record<string, string>>) {
+  const variables = Object.keys(environment).map((name) => `--setenv=${name}`);
+  await server.sh(
+    `systemd-run --quiet --unit=engine -p Delegate=yes -p KillMode=process ${variables.join(' ')} \\
+       podman system service --time=0 unix://${home}/api.sock`,
+    { environment },
+  );
+  await until(
+    () => existsSync(join(home, 'api.sock')),
+    (listens) => listens,
+  );
 }
 
 /** It ends with the scope, and its containers and images with it. */

@@ -235,7 +235,7 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
   if (program.kind === 'image') {
     const { image, entrypoint } = program;
     const named = typeof image === 'string' ? `image ${image}` : `the image in artifact ${image.artifact}`;
-    return entrypoint === undefined ? named : `${entrypoint.join(' ')} of ${named}`;
+    return entrypoint === undefined || entrypoint.length === 0 ? named : `${entrypoint.join(' ')} of ${named}`;
   }
   const { args = [], module } = program;
   const own = [...args, ...(module === undefined ? [] : [{ literal: module }])].map(wordOf);

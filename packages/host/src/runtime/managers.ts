@@ -34,12 +34,17 @@ export function createManagers(
       trial: async () => (await import('@idunn/drivers/nomad')).tryNomad(nomad()),
     },
   };
+  /** Services and their tasks share one connection to each manager. */
+  const opened: Partial<Record<Driver, Promise<ProcessManager>>> = {};
   return {
     // A manager may remember a name over a reboot, but the runtime directory does not survive one.
     directory: join(state, 'managed'),
     async open(driver) {
-      if (Object.hasOwn(entries, driver)) return ok(await entries[driver].open());
-      return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
+      if (!Object.hasOwn(entries, driver)) {
+        return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
+      }
+      opened[driver] ??= entries[driver].open();
+      return ok(await opened[driver]);
     },
     tryDriver: (driver) => entries[driver].trial(),
   };

@@ -2,13 +2,11 @@ import { FEATURES, type Feature } from './features.ts';
 import type { TargetPlace } from './places.ts';
 
 const OWN_MACHINE = 'Run the target on the daemon’s own machine.';
-const PROCESS_DRIVER = 'Use driver = "process" in [workload] of the binding.';
 const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const NO_REGION = 'Take [region] out of the binding, so that the target stays on one machine.';
 const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
-const OWN_TARGET = 'Deploy the program as a target of its own.';
 const FROM_ORIGIN = 'Let the machine build the commit from an origin, or deploy an OCI package.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
@@ -19,23 +17,11 @@ const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 
  * `idunn doctor` and docs/reference/combinations.md all read this. To open a combination, delete its line.
  */
 export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
-  systemd: {
-    exec: PROCESS_DRIVER,
-  },
+  systemd: {},
   container: {
-    migration: MIGRATE_AT_START,
-    'release-command': START_SCRIPT,
-    exec: 'Use the exec command of the container engine.',
-    companions: OWN_TARGET,
-    jobs: 'Let the program schedule the work itself.',
     'command-probe': 'Use a probe of kind "http" or "tcp".',
   },
   nomad: {
-    migration: MIGRATE_AT_START,
-    'release-command': START_SCRIPT,
-    exec: PROCESS_DRIVER,
-    companions: OWN_TARGET,
-    jobs: PROCESS_DRIVER,
     writable: 'Give the program a path by a slot such as {state-path:ID}.',
   },
   agent: {

@@ -33,7 +33,7 @@ export interface ImageProgram {
   readonly kind: 'image';
   /** `NAME@sha256:…`, or the artifact that is its archive. */
   readonly image: string | { readonly artifact: string };
-  /** In place of the image's own entrypoint and command. */
+  /** In place of the image's own entrypoint and command. Empty for a task, whose arguments are its whole command. */
   readonly entrypoint?: readonly string[];
 }
 

@@ -68,7 +68,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   }));
   return {
     ...command(service),
-    ...compileImage(service),
+    ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint) }),
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     ...compileWritable(recipe),
     environment: Object.fromEntries(
@@ -108,23 +108,22 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
 const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
   interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
 
-function compileImage({ image, entrypoint }: NonNullable<Recipe['service']>): { program?: LaunchProgram } {
-  if (image === undefined) return {};
+function imageProgram(image: NonNullable<AskedService['image']>, entrypoint?: readonly string[]): LaunchProgram {
   const sealed = typeof image === 'object' && 'dockerfile' in image ? { artifact: IMAGE_ARTIFACT } : image;
-  return { program: { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }) } };
+  return { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }) };
 }
 
-type AskedProgram = Pick<
-  NonNullable<Recipe['service']>,
-  'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'
->;
+type AskedService = NonNullable<Recipe['service']>;
+type AskedProgram = Pick<AskedService, 'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'>;
 
 export function compileProgram(
   { artifact, path = '', interpreter, interpreter_args: words, module }: AskedProgram,
-  { external_input: inputs }: Recipe,
+  { external_input: inputs, service }: Recipe,
   binding: Binding,
   host: HostFacts,
 ): LaunchProgram {
+  // The `args` of a task are its whole command, so the image's entrypoint does not precede them.
+  if (service?.image !== undefined) return imageProgram(service.image, []);
   if (interpreter === undefined) return { kind: 'artifact', artifact, path };
   const admitted = granted(binding.interpreter, interpreter);
   const entry = {

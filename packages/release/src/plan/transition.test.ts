@@ -91,7 +91,9 @@ test('a release command that could not reach its data is refused by name, with t
   assert.match(faults(packaged + COMMAND), inServer);
   assert.match(faults(packaged + store('postgres') + COMMAND), inServer);
   const image = `${head}image = "shop@sha256:${'0'.repeat(64)}"\n${store('files')}`;
-  assert.match(faults(image + COMMAND), /\[release_command\] in a container: not yet supported.*start script/);
+  assert.match(faults(image + COMMAND), /release_command\.path: the service has an image, so write a command/);
+  assert.match(faults(`${image}[release_command]\nargs = []\n`), /release_command\.args is missing/);
+  assert.ok(parseRecipe(`${image}[release_command]\nargs = ["migrate"]\n`, 'recipe.toml').ok);
   assert.match(faults(`${packaged}${store('sqlite')}[release_command]\n`), /names no program/);
   assert.match(faults(`${packaged}${store('sqlite')}${COMMAND}[[migration]]\n`), /keep one of them/);
 });

@@ -1,7 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { refusedCell } from '../combinations/cells.ts';
-import type { Feature } from '../combinations/features.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfBinding } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
@@ -12,22 +11,23 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
-import { missingForMigration } from './managers/managers.ts';
+import { confinesTasks } from './managers/managers.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 const UNSUPPORTED = 'feature-not-yet-supported';
+/** Of the places that a binding chooses, only a region refuses migrations. */
+const IN_REGION = 'in a region: not yet supported';
 
 /** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
   const { binding, document } = bound;
   const { state, workload } = binding;
   if (state === undefined) return [];
-  const noCommand =
-    asked.recipe.release_command && whyRefused('release-command', binding, host, `; ${IN_START_SCRIPT}`);
+  const places = placesOfBinding(binding);
+  const noCommand = asked.recipe.release_command && refusedCell('release-command', places);
   if (noCommand) {
-    const message = `[release_command] ${noCommand.why}`;
-    const fault = faultAt(asked.document, ['release_command'], UNSUPPORTED, message, document.place(noCommand.at));
-    return [{ ...fault, remedy: noCommand.remedy }];
+    const message = `[release_command] ${IN_REGION}; ${IN_START_SCRIPT}`;
+    return cellFaults(noCommand, asked.document, ['release_command'], UNSUPPORTED, message, document.place(['region']));
   }
   const faults = checkCommandGranted(asked, bound, host);
   const place = asked.recipe.migration.findIndex(({ from }) => from === undefined);
@@ -42,27 +42,16 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
     not('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
   }
   const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration' || at[0] === 'release_command');
-  if (program !== undefined && state.transition === 'migrate' && host.uid === 0 && workload.user === undefined) {
+  const isRoot = host.uid === 0 && workload.user === undefined && !confinesTasks(binding);
+  if (program !== undefined && state.transition === 'migrate' && isRoot) {
     const what = program.at[0] === 'migration' ? 'a migration' : 'a release command';
     const message = `${what} never runs as root: name a user in [workload] of the binding`;
     faults.push(faultAt(asked.document, program.at, 'not-admitted', message, document.place(['workload'])));
   }
-  const refused = whyRefused('migration', binding, host);
-  if (refused === null || (state.transition === 'none' && state.backup_on_deploy !== true)) return faults;
+  if (state.transition === 'none' && state.backup_on_deploy !== true) return faults;
   const field = state.transition === 'none' ? 'backup_on_deploy' : 'transition';
-  const fault = faultAt(document, ['state', field], UNSUPPORTED, `state.${field} ${refused.why}`);
-  return [...faults, { ...fault, remedy: refused.remedy }];
-}
-
-/** Why the target cannot run this kind of task: the table refuses it, or its process manager lacks something. */
-function whyRefused(feature: Feature, binding: Binding, host: HostFacts, hint = '') {
-  const cell = refusedCell(feature, placesOfBinding(binding));
-  if (cell?.place === 'region')
-    return { at: ['region'], why: `in a region: not yet supported${hint}`, remedy: cell.wayOut };
-  const [at, where] = [['workload', 'driver'], `with the driver "${binding.workload.driver}"`];
-  if (cell !== null) return { at, why: `${where}: not yet supported${hint}`, remedy: cell.wayOut };
-  const missing = missingForMigration(binding, host);
-  return missing === null ? null : { at, why: `${where}: it needs ${missing}`, remedy: `Provide ${missing}.` };
+  const cell = refusedCell('migration', places);
+  return [...faults, ...cellFaults(cell, document, ['state', field], UNSUPPORTED, `state.${field} ${IN_REGION}`)];
 }
 
 function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { unconfined }: HostFacts): ConfigFault[] {
@@ -73,7 +62,7 @@ function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { un
     const related = bound.document.place(['state', 'transition']);
     faults.push(faultAt(asked.document, ['release_command'], 'not-admitted', message, related));
   }
-  if (unconfined) {
+  if (unconfined && !confinesTasks(bound.binding)) {
     const { reason, remedy } = unconfined;
     const message = `[release_command] is tried only in a sandbox without a network. ${reason} ${remedy}`;
     faults.push(faultAt(asked.document, ['release_command'], 'rehearsal-exposed', message.replace(/\.$/, '')));

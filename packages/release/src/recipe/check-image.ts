@@ -3,7 +3,7 @@ import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
-import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, type RecipeShape } from './schema.ts';
+import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, programsAsked, type RecipeShape } from './schema.ts';
 
 const OF_PACKAGED = ['artifact', 'path', 'interpreter', 'becomes', 'cwd'] as const;
 const TAKEN = [
@@ -37,6 +37,12 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
   for (const field of OF_PACKAGED) {
     if (service[field])
       not(['service', field], ': an image brings its own program; entrypoint and args choose another');
+  }
+  for (const { at, ...task } of programsAsked(recipe).slice(1)) {
+    const field = OF_PACKAGED.find((name) => name !== 'cwd' && task[name]);
+    const how = 'a command in the image, as args = ["PROGRAM", …]';
+    if (field !== undefined) not([...at, field], `: the service has an image, so write ${how}`);
+    else if (task.args.length === 0) not([...at, 'args'], ` is missing: it is ${how}`, 'missing-field');
   }
   if (
     typeof image !== 'string' &&

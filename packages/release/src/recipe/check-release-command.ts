@@ -1,4 +1,3 @@
-import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -14,19 +13,15 @@ export function checkReleaseCommand(document: Document, recipe: Sections<RecipeS
   const fault = (code: ConfigFault['code'], message: string, related?: ConfigFault['related']): ConfigFault[] => [
     faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
   ];
-  const cell = service.image === undefined ? null : refusedCell('release-command', ['container']);
-  if (cell !== null) {
-    const message = `[release_command] in a container: not yet supported; ${IN_START_SCRIPT}`;
-    const image = document.place(['service', 'image']);
-    return cellFaults(cell, document, ['release_command'], 'feature-not-yet-supported', message, image);
-  }
   if (!Object.hasOwn(document.value, 'state') || state?.store.some(({ kind }) => kind === 'postgres')) {
     const message =
       'for data in a database server: not yet supported, because it is tried on a copy of the stores, without a ' +
       `network; ${IN_START_SCRIPT}. If the data is in files, declare them with [[state.store]]`;
     return fault('feature-not-yet-supported', message);
   }
-  if (migrationProgram(command, service) === null) return fault('missing-field', 'names no program: give it a path');
+  if (migrationProgram(command, service) === null) {
+    return fault('missing-field', `names no program: give it ${service.image === undefined ? 'a path' : 'args'}`);
+  }
   const other = migration.findIndex(({ from }) => from === undefined);
   if (other === -1) return [];
   const message = 'and a [[migration]] without "from" both run in every deployment; keep one of them';

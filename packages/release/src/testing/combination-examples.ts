@@ -53,6 +53,7 @@ const withState = (state: object, recipe: object = {}, needs: readonly Feature[]
 });
 
 const PROGRAM = { artifact: 'app', path: 'task.js', interpreter: 'node' };
+const COMMAND = { args: ['node', 'task.js'] };
 const IN_REGION = { binding: { region: {} } };
 const NO_SERVICE = { service: undefined, health: undefined, static_release: { artifact: 'app' } };
 const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: undefined };
@@ -150,5 +151,9 @@ export const PLACE_EXAMPLES: Readonly<Record<TargetPlace, Example>> = {
 /** The pairs that are written differently from the feature alone. */
 export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`, Example>>> = {
   'proxy-protocol nginx': routed({ driver: 'nginx-stream', protocol: 'tcp', proxy_protocol: true }),
+  'migration container': withState({ transition: 'migrate' }, { migration: [{ ...COMMAND, from: ['web/1'] }] }),
+  'release-command container': withState({ transition: 'migrate' }, { release_command: COMMAND }, ['migration']),
+  'companions container': { recipe: { process: [{ id: 'worker', ...COMMAND }] } },
+  'jobs container': { recipe: { job: [{ id: 'report', schedule: '0 3 * * *', ...COMMAND }] } },
   'writable container': { recipe: { service: { scratch: ['/tmp/web'] } } },
 };

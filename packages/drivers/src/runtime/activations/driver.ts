@@ -9,7 +9,6 @@ import type {
 } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { hasDynamicUser } from '@idunn/release';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../../system/files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
@@ -26,6 +25,7 @@ import type { Ports } from './ports.ts';
 import { Redactors } from './redactors.ts';
 import { removeActivation } from './retire.ts';
 import { refreshSecrets, secretsChanged, secretVariables } from './secrets.ts';
+import { withDynamicUsers } from './users.ts';
 
 /** The engine's workload port, and what the rest of the daemon asks about activations. */
 export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPort<Handle> {
@@ -88,14 +88,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     asked: Asked,
     act: (asked: Asked) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
-    if (!hasDynamicUser(asked.launch)) return act(asked);
-    if (supervisor.reserveUsers === undefined) throw new TypeError('this supervisor has no dynamic users');
-    const reserved = await supervisor.reserveUsers(target, asked.launch);
-    if (!reserved.ok) return reserved;
-    const { users, group } = reserved.value;
-    // What waits at a gate never runs beside its predecessor, and may keep undeclared files.
-    const identity = asked.state?.lease === 'file' ? { users: [users[0]] as const, group } : reserved.value;
-    return act({ ...asked, launch: { ...asked.launch, identity } });
+    const named = await withDynamicUsers(supervisor, { target, launch: asked.launch, state: asked.state });
+    return named.ok ? act({ ...asked, launch: named.value.launch }) : named;
   }
 
   const join = (request: JoinRequest) => withUsers(request.target, request, joinAs);

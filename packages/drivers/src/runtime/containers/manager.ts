@@ -5,7 +5,7 @@ import type { Exit } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ContainerContract } from '@idunn/release';
 import { readArgv } from '../../system/linux/proc.ts';
-import { processFiles } from '../process/process-files.ts';
+import { managedFiles } from '../process/join/joined-files.ts';
 import { notStartable } from '../process/program-file.ts';
 import type { ImagePrograms, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';
@@ -13,7 +13,7 @@ import type { ContainerEngine } from './engine.ts';
 import type { ReleaseImages } from './images.ts';
 import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
-import { changeOf, LOG_INSIDE, specOf, variablesOf } from './spec.ts';
+import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spec.ts';
 
 /** Looks at the runtime's own process until it is the launcher: so often, in milliseconds, and so many times. */
 const LOOK_MS = 5;
@@ -31,7 +31,7 @@ export interface ContainerManagerOptions {
 
 type Start = ManagedStart<ContainerContract>;
 
-/** A container for each activation. */
+/** Runs each process of an image in a container of its own. */
 export function createContainerManager(options: ContainerManagerOptions): ProcessManager<ContainerContract> {
   const { engine, images, fleet, runtime, timers } = options;
   const node = ownNode();
@@ -70,15 +70,15 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     return seen(hasEnded ? { kind: 'ended', exit: exitOf(State.ExitCode) } : { kind: 'starting' });
   }
 
-  async function begin(start: Start, copy: string | null): Promise<Outcome<string>> {
+  async function begin(start: Start): Promise<Outcome<string>> {
     const { name, request, runs } = start;
     const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
     if (!image.ok) return image;
     const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
     if (!user.ok) return user;
     const labels = { ...labelsOf(name), ...ofFleet, 'idunn.daemon': daemon, 'idunn.target': request.target };
-    const { output } = processFiles(runtime, name);
-    const spec = await specOf(start, image.value, { labels, user: user.value, node, copy, output });
+    const { output } = managedFiles(runtime, name);
+    const spec = await specOf(start, image.value, { labels, user: user.value, node, output });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
     const begun = made.ok ? await engine.start(made.value) : made;
     return begun.ok ? made : begun;
@@ -86,7 +86,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
 
   /** The engine may answer before its runtime has become the launcher. */
   async function whenEntered({ name, words }: Start, pid: number): Promise<void> {
-    const { opened } = processFiles(runtime, name);
+    const { opened } = managedFiles(runtime, name);
     for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
       const argv = await readArgv(pid).catch(() => null);
       if (argv === null || argv[0] === words.argv[0]) return;
@@ -94,7 +94,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     }
   }
 
-  async function program(request: StartRequest): ReturnType<ImagePrograms<ContainerContract>['program']> {
+  async function program(request: StartRequest): ReturnType<ImagePrograms['program']> {
     const { launch, command } = request;
     const image = await images.ensure(request.release, launch);
     if (!image.ok) return image;
@@ -111,7 +111,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
 
   return {
     async start(start) {
-      const begun = await begin(start, null);
+      const begun = await begin(start);
       if (!begun.ok) return begun;
       const state = await find(start.name);
       if (state.kind === 'seen' && state.value.kind === 'running') {
@@ -122,7 +122,13 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
       }
       return notStartable(unitOf(start.name), state.kind === 'unknown' ? state.because : 'it ended at once');
     },
+    async run(start, signal) {
+      const begun = await begin(start);
+      const ended = begun.ok ? await engine.wait(begun.value, signal) : begun;
+      return ended.ok ? ok(exitOf(ended.value)) : ended;
+    },
     writesToFifo: true,
+    isolates: true,
     find,
     async remove(name) {
       const found = await locate(name);
@@ -132,14 +138,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     // A container's control group empties with its first process, and the supervisor watches that.
     subscribe() {},
     close() {},
-    images: {
-      inside: { node: node.words, log: LOG_INSIDE },
-      program,
-      async rehearse(start, copy, signal) {
-        const begun = await begin(start, copy);
-        return begun.ok ? engine.wait(begun.value, signal) : begun;
-      },
-    },
+    images: { inside: { node: node.words, log: LOG_INSIDE, streams: STREAMS_INSIDE }, program },
   };
 }
 

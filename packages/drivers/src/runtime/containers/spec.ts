@@ -11,6 +11,7 @@ import { type Container, type ContainerSpec, IMAGE_GROUP } from './model.ts';
 import { INSIDE, type OwnNode } from './own-node.ts';
 
 export const LOG_INSIDE = `${INSIDE}/log`;
+export const STREAMS_INSIDE = [`${INSIDE}/stdin`, `${INSIDE}/stdout`, `${INSIDE}/stderr`] as const;
 
 /** The launcher's loader would run what the image lists there before the grant, with the state mounted (I1). */
 const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', writable: false } as const;
@@ -23,8 +24,6 @@ export interface SpecContext {
   readonly labels: Readonly<Record<string, string>>;
   readonly user: string;
   readonly node: OwnNode;
-  /** What stands in the place of the state. */
-  readonly copy: string | null;
   /** The fifo that takes the program's output. */
   readonly output: string;
 }
@@ -33,16 +32,19 @@ export interface SpecContext {
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
-  { labels, user, node, copy, output }: SpecContext,
+  { labels, user, node, output }: SpecContext,
 ): Promise<Outcome<ContainerSpec>> {
-  const { contract, request, words, runs, paths } = start;
+  const { contract, request, words, runs, paths, attached, isolation } = start;
+  const copy = isolation?.copy ?? null;
   const root = request.state?.root;
   const stores = root === undefined ? ok([]) : await storeMounts(start, root, copy ?? root);
   if (!stores.ok) return stores;
   const mounts = [
     ...node.mounts,
     NO_PRELOAD,
-    { source: output, destination: LOG_INSIDE, writable: true },
+    ...(attached === undefined
+      ? [{ source: output, destination: LOG_INSIDE, writable: true }]
+      : STREAMS_INSIDE.map((destination, at) => ({ source: attached.streams[at] ?? '', destination, writable: true }))),
     ...paths.read
       .filter((path) => existsSync(path))
       .map((path) => ({ source: path, destination: path, writable: false })),
@@ -54,8 +56,8 @@ export async function specOf(
     ...stores.value,
     ...contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null })),
   ];
-  const { network, devices } = contract;
-  const granted = confined({ network, mounts, devices, limits: request.launch.limits });
+  const network = isolation?.network === false ? 'none' : contract.network;
+  const granted = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
   // Where it can write, a program finds what the image has in /run and /var/tmp.
   const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
   const scratch = [...usual, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
@@ -92,11 +94,12 @@ export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<R
  * each store is mounted over itself too: the program then cannot put one there.
  */
 async function storeMounts(
-  { contract, runs }: ManagedStart<ContainerContract>,
+  { contract, runs, attached }: ManagedStart<ContainerContract>,
   root: string,
   shown: string,
 ): Promise<Outcome<ContainerGrants['mounts']>> {
   const mounts: ContainerGrants['mounts'][number][] = [];
+  const writable = attached?.isReadOnly !== true;
   for (const { path, mount } of contract.stores) {
     const source = join(shown, path);
     const isNew = await mkdir(source, { mode: 0o700 }).then(
@@ -107,7 +110,7 @@ async function storeMounts(
     if ((await lstat(source).catch(() => null))?.isDirectory() !== true) {
       return refused(refusal('store-not-plain', `The store ${join(root, path)}: it is not a directory.`));
     }
-    for (const destination of new Set([mount, join(root, path)])) mounts.push({ source, destination, writable: true });
+    for (const destination of new Set([mount, join(root, path)])) mounts.push({ source, destination, writable });
   }
   return ok(mounts);
 }

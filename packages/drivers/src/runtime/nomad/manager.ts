@@ -18,7 +18,7 @@ import { killGroup, parseHierarchies, removeGroup, whenEmpty } from '../../syste
 import { findPrlimit, openFilesWords } from '../../system/linux/limits.ts';
 import { ownPidNamespace, readArgv } from '../../system/linux/proc.ts';
 import { userWords } from '../../system/user/words.ts';
-import { processFiles } from '../process/process-files.ts';
+import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import { askNomad } from './api.ts';
 import { jobOf } from './job.ts';
@@ -61,7 +61,8 @@ export class NomadManager implements ProcessManager<NomadContract> {
     this.#directory = join(options.runtime, 'nomad');
   }
 
-  async start({ name, request, words, runs }: ManagedStart<NomadContract>): Promise<Outcome<ManagedProcess>> {
+  async start(start: ManagedStart<NomadContract>): Promise<Outcome<ManagedProcess>> {
+    const { name, request, words, runs, attached } = start;
     const settings = this.#options.settings();
     const { limits } = request.launch;
     const node = await usableNode(settings);
@@ -88,7 +89,8 @@ export class NomadManager implements ProcessManager<NomadContract> {
       argv: [program, ...args],
       environment: words.environment,
       cwd: words.cwd,
-      output: processFiles(this.#options.runtime, name).output,
+      output: managedFiles(this.#options.runtime, name).output,
+      ...(attached && { streams: attached.streams }),
       hierarchy: unified.mount,
       pidNamespace: ownPidNamespace(),
       receipt: files.receipt,

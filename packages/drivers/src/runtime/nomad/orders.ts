@@ -5,6 +5,8 @@ export interface StarterOrders {
   readonly cwd: string;
   /** The fifo that takes the program's output. */
   readonly output: string;
+  /** For an operator's command, in place of `output`: the fifos of its input, output and errors. */
+  readonly streams?: readonly [string, string, string];
   /** Where the unified hierarchy of control groups is mounted. */
   readonly hierarchy: string;
   /** The daemon's: in any other, the starter's pid would name another process. */

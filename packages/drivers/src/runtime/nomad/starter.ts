@@ -12,6 +12,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { takeStreams } from '../process/gate/as-parent.ts';
 import type { StarterOrders, StarterReceipt } from './orders.ts';
 
 /**
@@ -34,7 +35,8 @@ try {
   unlinkSync(draft);
   unlinkSync(ordersFile);
   process.chdir(orders.cwd);
-  appendOutputTo(orders.output);
+  if (orders.streams === undefined) appendOutputTo(orders.output);
+  else takeStreams(orders.streams);
   // Node ignores these, and what is ignored stays so in the program; what is caught falls back to the default.
   for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
   process.execve?.(orders.argv[0], [...orders.argv], { ...orders.environment });

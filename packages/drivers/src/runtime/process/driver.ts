@@ -50,8 +50,11 @@ export interface ProcessDriver
     Pick<Joining, 'joined' | 'withoutJoined'> {
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
-  readonly context: ProcessContext;
+  readonly context: MigrationContext;
 }
+
+/** What the programs of a migration share with the supervisor. */
+type MigrationContext = ProcessContext & Pick<SeparateUsers, 'reserveUsers'>;
 
 export function createProcessDriver(options: ProcessDriverOptions): ProcessDriver {
   // The supervisor uses the fleet's name for control groups alone.
@@ -67,7 +70,7 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
-): Required<Supervisor<ProcessHandle>> & { readonly context: ProcessContext } {
+): Required<Supervisor<ProcessHandle>> & { readonly context: MigrationContext } {
   const { fleet, roots, clock, timers, rehearsal, killMs = KILL_MS } = options;
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   const from = ownStandpoint(clock.bootId);
@@ -90,7 +93,9 @@ export function createProcessSupervisor(
     joinedDeaths,
     killMs,
   );
-  const execs = new Execs({ options, machine, joins, isStopping: (id) => stopping.has(id) });
+  const reserveUsers: SeparateUsers['reserveUsers'] = async (target, { manager }) =>
+    (await managed()).reserveUsers(target, manager);
+  const execs = new Execs({ options, machine, joins, managed, reserveUsers, isStopping: (id) => stopping.has(id) });
   deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
 
@@ -135,7 +140,7 @@ export function createProcessSupervisor(
   }
 
   return {
-    context: { options, machine, digests },
+    context: { options, machine, digests, reserveUsers },
     capabilities: { provesAllProcessesGone: room !== null, canGate: true, survivesReboot: false },
     prepare: async (activation) => makeFifo(filesOf(activation).alive),
     async start(request) {
@@ -205,7 +210,7 @@ export function createProcessSupervisor(
       if (answer.kind === 'gone') await cleanUp(handle.activation, isManaged ? null : handle.identity.controlGroup);
       return answer;
     },
-    reserveUsers: async (target, { manager }) => (await managed()).reserveUsers(target, manager),
+    reserveUsers,
     releaseUsers: async (target, { manager }) => (await managed()).releaseUsers(target, manager),
     async collectLogs(activation, last) {
       const ticket = ticketOf(activation);

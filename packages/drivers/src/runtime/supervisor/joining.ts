@@ -19,7 +19,15 @@ export interface JoinRequest extends Omit<LaunchRequest, 'requestId' | 'start'> 
   readonly stdio?: readonly [StandardStream, StandardStream, StandardStream];
 }
 
-export type JoinStart = StartRequest & Pick<JoinRequest, 'name' | 'stdio'>;
+/** How an operator's command runs under a manager, which cannot inherit the daemon's descriptors. */
+export interface Attached {
+  /** The paths of input, output and errors: three fifos, or the same terminal three times. */
+  readonly streams: readonly [string, string, string];
+  /** It sees the state and the activation's directory read-only. */
+  readonly isReadOnly: boolean;
+}
+
+export type JoinStart = StartRequest & Pick<JoinRequest, 'name' | 'stdio'> & { readonly attached?: Attached };
 
 /** The streams that were asked for as `pipe`. Output waits until it is read, also after the exit. */
 export interface Pipes {

@@ -3,6 +3,7 @@ import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
 import type { LaunchWords } from '../activations/launch-words.ts';
+import type { Attached } from './joining.ts';
 import type { StartRequest } from './start-request.ts';
 
 /**
@@ -18,6 +19,8 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
    * with them. By then, or after that wrapper, the process has a group of its own in the unified hierarchy.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
+  /** Of a manager that confines its processes: runs one to its end, or until the abort. The caller removes the name. */
+  run?(start: ManagedStart<Contract>, signal: AbortSignal): Promise<Outcome<Exit>>;
   /** `absent` only if the manager answers that it holds nothing under the name, and will start nothing. */
   find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
   /** Ends whatever is left under the name, a pending start too, and makes the manager forget it. Safe to repeat. */
@@ -31,22 +34,26 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   readonly writesToFifo?: true;
   /** That relay also copies the output to systemd's journal, under the target's name. */
   readonly copiesToJournal?: true;
+  /** It gives each process its own mounts and session. So it can make the state read-only, and attach a terminal. */
+  readonly isolates?: true;
   /** Of a manager whose output reaches the logs late: resolves when all so far is there, and with `last` for good. */
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
   close(): void;
   /** Only of a manager that runs images. */
-  readonly images?: ImagePrograms<Contract>;
+  readonly images?: ImagePrograms;
 }
 
 /** Every image is entered through the launcher, on Idunn's own Node, which the manager mounts into it. */
-export interface ImagePrograms<Contract extends ManagerContract> {
-  /** The words that run that Node there, and where the fifo of the output is there. */
-  readonly inside: { readonly node: readonly [string, ...string[]]; readonly log: string };
+export interface ImagePrograms {
+  /** Paths in the container: the argv of that Node, the fifo of the output, and the three attached streams. */
+  readonly inside: {
+    readonly node: readonly [string, ...string[]];
+    readonly log: string;
+    readonly streams: Attached['streams'];
+  };
   /** The image's own words and environment under those of the request, and the digest of what they were read from. */
   program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;
-  /** Runs it to its end, with `copy` in the place of the state. The caller removes the name. */
-  rehearse(start: ManagedStart<Contract>, copy: string, signal: AbortSignal): Promise<Outcome<unknown>>;
 }
 
 /** The managers of a machine. */
@@ -69,6 +76,20 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
   /** The mounts that show the launch's scratch paths and stores in its artifact; absent where it has none. */
   readonly binds?: readonly Bind[];
+  /** Of an operator's command: its streams take the place of the fifo `output`. */
+  readonly attached?: Attached;
+  /** Of a migration or a rehearsal. */
+  readonly isolation?: Isolation;
+}
+
+/** What keeps a migration or a rehearsal away from live data. */
+export interface Isolation {
+  /** A copy of the state, which the process sees in its place. The binding's mounts are then read-only. */
+  readonly copy: string | null;
+  /** It keeps the service's network. Otherwise it has only a loopback interface of its own. */
+  readonly network: boolean;
+  /** Directories, files and sockets of the machine that it must not reach. `paths` are shown all the same. */
+  readonly hidden: readonly string[];
 }
 
 /** A bind mount. Its source is a path of the machine, whatever other mounts cover. */

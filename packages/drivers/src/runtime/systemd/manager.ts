@@ -1,13 +1,13 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { absent, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
+import type { Exit } from '@idunn/authority';
+import { absent, type Outcome, ok, pause, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
 import { Turns } from '../../system/turns.ts';
-import { joinedFiles } from '../process/join/joined-files.ts';
-import { processFiles } from '../process/process-files.ts';
+import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';
 import { Bus, BusError, SYSTEM_BUS, type UnitProperty } from './bus.ts';
 import { faultOfProcess } from './confinement.ts';
@@ -27,6 +27,8 @@ const BOOKMARK = '.journal';
 /** systemd's own exit codes begin here: the process ended before it became the program. */
 const FIRST_SETUP_CODE = 200;
 const SIGKILL = 9;
+/** Between two looks at the unit of a migration, in milliseconds. */
+const LOOK_MS = 25;
 
 /** Runs each activation as a transient service of the system's systemd. */
 export function createSystemd({ fleet, runtime, timers }: SystemdOptions): ProcessManager<SystemdContract> {
@@ -41,9 +43,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
   const journal = new JournalCopier(timers);
   const turns = new Turns();
 
-  const filesOf = (name: string) => processFiles(runtime, name.replace(/\..*/, ''));
-  const outputOf = (name: string): string =>
-    (name.includes('.') ? joinedFiles(filesOf(name), name.slice(name.indexOf('.') + 1)) : filesOf(name)).output;
+  const filesOf = (name: string) => managedFiles(runtime, name);
   const environmentOf = (name: string): string => join(filesOf(name).own, 'units', `${name}.env`);
   const bookmarkOf = (name: string): string => join(filesOf(name).own, 'units', name + BOOKMARK);
   const read = async (unit: string): Promise<UnitFacts> => unitSchema.parse(await bus.properties(unitPath(unit)));
@@ -63,9 +63,10 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     const context = {
       unit,
       files: filesOf(name),
-      output: outputOf(name),
+      output: filesOf(name).output,
       environmentFile,
       daemonUnit: await daemonUnit(),
+      hiddenDirectories: (asked.isolation?.hidden ?? []).filter(isDirectory),
     };
     const properties = unitProperties(asked, context);
     await makeDirectory(dirname(environmentFile));
@@ -85,6 +86,16 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     if (fault === null) return ok({ pid: facts.ExecMainPID, run: facts.InvocationID, unit });
     await removeUnit(unit);
     return refused(fault);
+  }
+
+  async function run(asked: ManagedStart<SystemdContract>, signal: AbortSignal): Promise<Outcome<Exit>> {
+    const started = await start(asked);
+    if (!started.ok) return started;
+    const { unit } = started.value;
+    let facts = await read(unit);
+    for (; facts.MainPID !== 0 && !signal.aborted; facts = await read(unit)) await pause(timers, LOOK_MS);
+    // systemd forgets a unit that somebody stopped, and its exit with it.
+    return ok(exitOf(facts) ?? { code: null, signal: 'SIGTERM' });
   }
 
   async function removeUnit(unit: string): Promise<void> {
@@ -112,7 +123,9 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
   return {
     writesToFifo: true,
     copiesToJournal: true,
+    isolates: true,
     start: (asked) => answer(start(asked)),
+    run: (asked, signal) => answer(run(asked, signal)),
     async find(name, contract) {
       const unit = unitName(fleet, contract, name);
       try {
@@ -157,6 +170,8 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     },
   };
 }
+
+const isDirectory = (path: string): boolean => existsSync(`${path}/.`);
 
 function unlessRefused(error: unknown): null {
   if (error instanceof BusError && error.isRefusal) return null;

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ResourceLimits, SystemdContract } from '@idunn/release';
+import type { Protection, ResourceLimits, SystemdContract } from '@idunn/release';
 import type { ActivationFiles } from '../activations/activation-directory.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import type { UnitProperty } from './bus.ts';
@@ -14,6 +14,8 @@ export interface UnitContext {
   readonly output: string;
   /** The service that the daemon runs in, if it does. */
   readonly daemonUnit: string | null;
+  /** The paths of `isolation.hidden` that are directories. */
+  readonly hiddenDirectories?: readonly string[];
 }
 
 type Start = ManagedStart<SystemdContract>;
@@ -23,9 +25,20 @@ const MS_REC = 0x4000;
 /** What systemd would add to the environment. `INVOCATION_ID` and `CREDENTIALS_DIRECTORY` stay. */
 const ADDED = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
 
+const OFFLINE = ['PrivateNetwork', 'PrivateIPC'].map((name): UnitProperty => [name, ['b', true]]);
+/** A migration writes only the state and its own /tmp, whatever the binding relaxes for the service. */
+const KEPT_IN_ISOLATION: readonly Protection[] = ['protect-system', 'private-tmp'];
+/** The socket by which a program learns the name of its dynamic user. */
+const USER_DATABASE = '/run/systemd/userdb';
+/** Any user can name a socket, and systemd writes these paths unescaped into the unit's file. */
+const UNSAFE_IN_UNIT = /[\p{Cc}\\]/u;
+
+const relaxedFor = ({ contract, isolation }: Start): readonly Protection[] =>
+  contract.relaxed.filter((one) => isolation === undefined || !KEPT_IN_ISOLATION.includes(one));
+
 /** The whole definition of an activation's transient unit. Pure. */
 export function unitProperties(start: Start, context: UnitContext): readonly UnitProperty[] {
-  const { request, words, contract, name } = start;
+  const { request, words, name, isolation } = start;
   return [
     ['Description', ['s', `${request.target} (Idunn, ${name})`]],
     ['Type', ['s', 'exec']],
@@ -44,13 +57,24 @@ export function unitProperties(start: Start, context: UnitContext): readonly Uni
     ['IgnoreSIGPIPE', ['b', false]],
     // Order only: at shutdown the daemon stops first, and so takes no workload's end for a crash.
     ['Before', ['as', context.daemonUnit === null ? [] : [context.daemonUnit]]],
-    ['StandardOutputFileToAppend', ['s', context.output]],
-    ['StandardError', ['s', 'inherit']],
+    ...streams(start, context),
     ...user(start),
-    ...hardening(contract.relaxed),
+    ...hardening(relaxedFor(start)),
+    ...(isolation?.network === false ? OFFLINE : []),
     ...view(start, context),
     ...bounds(request.launch.limits),
   ];
+}
+
+function streams({ attached }: Start, context: UnitContext): readonly UnitProperty[] {
+  const [input, output = context.output, errors] = attached?.streams ?? [];
+  const values =
+    input === undefined
+      ? { StandardOutputFileToAppend: output, StandardError: 'inherit' }
+      : input === output
+        ? { TTYPath: input, StandardInput: 'tty-fail', StandardOutput: 'inherit', StandardError: 'inherit' }
+        : { StandardInputFile: input, StandardOutputFileToAppend: output, StandardErrorFileToAppend: errors };
+  return Object.entries(values).map(([name, value]) => [name, ['s', value]]);
 }
 
 function user({ runs, contract, request }: Start): readonly UnitProperty[] {
@@ -68,25 +92,38 @@ function user({ runs, contract, request }: Start): readonly UnitProperty[] {
 }
 
 /** What the process sees of the machine's files, beyond what the hardening leaves. */
-function view({ paths, contract, request, binds = [] }: Start, { unit, files }: UnitContext): readonly UnitProperty[] {
-  const { relaxed, mounts, devices } = contract;
+function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext): readonly UnitProperty[] {
+  const { paths, contract, request, binds = [], attached, isolation } = start;
+  const { devices } = contract;
+  const relaxed = relaxedFor(start);
+  const copy = isolation?.copy ?? null;
+  const mounts = contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null }));
+  const hidden = (isolation?.hidden ?? []).filter((path) => !paths.write.includes(path) && !UNSAFE_IN_UNIT.test(path));
+  const emptied = hidden.filter((path) => hiddenDirectories.includes(path));
   const secrets = request.launch.secrets.map(({ name }) => [name, join(files.keptSecrets, name)]);
   const bind = (source: string, destination = source): unknown[] => [source, destination, false, MS_REC];
   const uncovered = (list: readonly string[]): unknown[] =>
-    list.filter((path) => isCovered(path, relaxed)).map((path) => bind(path));
+    list
+      .filter((path) => isolation !== undefined || isCovered(path, relaxed))
+      .map((path) => bind(path === request.state?.root ? (copy ?? path) : path, path));
   const mounted = (writable: boolean): unknown[] =>
     [...binds, ...mounts]
       .filter((mount) => mount.writable === writable)
       .map((mount) => bind(mount.source, mount.destination));
   // The program finds its credentials where it finds its secrets under every driver.
   const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
+  const users = isolation === undefined ? [] : [[USER_DATABASE, USER_DATABASE, true, MS_REC]];
   const hasOwnDevices = !relaxed.includes('private-devices');
   const admitted = hasOwnDevices ? devices : [];
   const lists: readonly (readonly [string, string, readonly unknown[]])[] = [
     ['LoadCredential', 'a(ss)', secrets],
     ['ReadWritePaths', 'as', paths.write],
+    // The binding may have relaxed protect-system.
+    ['ReadOnlyPaths', 'as', attached?.isReadOnly === true ? paths.read : []],
     ['BindPaths', 'a(ssbt)', [...uncovered(paths.write), ...mounted(true), ...admitted.map((path) => bind(path))]],
-    ['BindReadOnlyPaths', 'a(ssbt)', [...uncovered(paths.read), ...mounted(false), ...credentials]],
+    ['BindReadOnlyPaths', 'a(ssbt)', [...uncovered(paths.read), ...mounted(false), ...credentials, ...users]],
+    ['TemporaryFileSystem', 'a(ss)', emptied.map((path) => [path, 'ro'])],
+    ['InaccessiblePaths', 'as', hidden.filter((path) => !emptied.includes(path)).map((path) => `-${path}`)],
     ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],
   ];
   // An empty list resets a property, and the two of mounts are one to systemd.

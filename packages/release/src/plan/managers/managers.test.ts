@@ -13,7 +13,7 @@ import {
 } from '../../testing/documents.ts';
 import { compilePlan } from '../compile.ts';
 import { withdrawnGrants } from '../withdrawn-grants.ts';
-import { checkManager, stillGrantsManager } from './managers.ts';
+import { stillGrantsManager } from './managers.ts';
 
 type Driver = Binding['workload']['driver'];
 
@@ -32,14 +32,8 @@ test('a plan for the built-in driver names no manager', () => {
   assert.equal('manager' in valueOf(compiled('process')).launch, false);
 });
 
-test('a manager that runs one process refuses a companion by name', () => {
+test('a companion needs control groups', () => {
   const worker = '\n[[process]]\nid = "worker"\npath = "worker.js"\ninterpreter = "node"\n';
-  const codes = (driver: Driver): string[] => {
-    const [bound, asked] = [under(driver), recipe(docsExample('recipe') + worker)];
-    return checkManager({ fleet: fleetOf(bound), bound, asked, host: hostFacts() }).map(({ code }) => code);
-  };
-  assert.ok(codes('nomad').includes('join-unsupported'));
-  assert.ok(!codes('systemd').includes('join-unsupported'));
   assert.equal(refusalOf(compiled('process', worker)).code, 'join-needs-control-group');
 });
 

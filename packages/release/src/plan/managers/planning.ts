@@ -15,8 +15,8 @@ export interface ManagerInputs {
 
 /** What one value of `workload.driver` adds to a plan. */
 export interface ManagerPlanning<Contract extends ManagerContract = ManagerContract> {
-  /** What the binding or the machine lacks for a migration under this driver; `null`: nothing. */
-  missingForMigration?(binding: Binding, host: HostFacts): string | null;
+  /** The manager runs migrations itself, confined and never as root. So they need no sandbox of Idunn's. */
+  readonly confinesTasks?: true;
   /** What this driver cannot do of what recipe and binding ask. */
   check?(inputs: ManagerInputs): readonly ConfigFault[];
   /** Called only without faults. */

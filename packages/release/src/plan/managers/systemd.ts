@@ -19,11 +19,7 @@ const contractOf = ({ workload }: Binding): SystemdContract => ({
 });
 
 export const systemdPlanning: ManagerPlanning<SystemdContract> = {
-  // A migration is no unit. Idunn's sandbox confines it instead, and a dynamic user exists only for a unit.
-  missingForMigration: ({ workload }, { unconfined }) =>
-    workload.user !== undefined && !unconfined
-      ? null
-      : 'a user in [workload] of the binding, and bubblewrap on the machine',
+  confinesTasks: true,
   check({ bound: { binding, document }, host }) {
     const { dynamicUser, relaxed, devices } = contractOf(binding);
     const not = (path: Path, message: string): ConfigFault =>

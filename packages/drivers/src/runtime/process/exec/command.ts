@@ -7,13 +7,25 @@ import { executedWords } from '../program-file.ts';
 
 const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 
+type Command = Pick<ExecOrders, 'run' | 'command' | 'terminal'>;
+
+/** It is not the activation: nobody takes it for the program, and the SDK will not speak for the program from it. */
+const ownVariables = ({ run, terminal }: Command) => ({
+  IDUNN_ACTIVATION: run,
+  ...(terminal === null ? {} : { TERM: terminal.type }),
+});
+
+/** The operator's command as the arguments of an image. The launcher finds the program by the image's PATH. */
+export const imageCommandWords = (request: Command, own: LaunchWords): LaunchWords => ({
+  ...own,
+  argv: [own.argv[0], ...(request.command.length === 0 ? ['sh'] : request.command)],
+  environment: { ...own.environment, ...ownVariables(request) },
+});
+
 /** The operator's command in the place of the program's own, with the program's directory and variables. */
-export function commandWords(
-  { run, command, terminal }: Pick<ExecOrders, 'run' | 'command' | 'terminal'>,
-  { argv: [own], environment, cwd }: LaunchWords,
-): Outcome<LaunchWords> {
+export function commandWords(request: Command, { argv: [own], environment, cwd }: LaunchWords): Outcome<LaunchWords> {
   const path = environment['PATH'] ?? `${dirname(own)}:${DEFAULT_PATH}`;
-  const [name = findProgram('bash') ?? '/bin/sh', ...args] = command;
+  const [name = findProgram('bash') ?? '/bin/sh', ...args] = request.command;
   // `node` is the release's own Node, wherever PATH leads.
   const program = name.includes('/') ? resolve(cwd, name) : name === basename(own) ? own : findProgram(name, path);
   if (program === null) {
@@ -21,11 +33,6 @@ export function commandWords(
   }
   const argv = executedWords([program, ...args], path);
   if (!argv.ok) return refused(refusal('exec-command-missing', argv.refusal.reason));
-  const added = {
-    PATH: path,
-    // It is not the activation: nobody takes it for the program, and the SDK will not speak for the program from it.
-    IDUNN_ACTIVATION: run,
-    ...(terminal === null ? {} : { TERM: terminal.type }),
-  };
+  const added = { PATH: path, ...ownVariables(request) };
   return ok({ argv: argv.value, environment: { ...environment, ...added }, entry: null, cwd });
 }

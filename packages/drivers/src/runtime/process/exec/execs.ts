@@ -14,6 +14,8 @@ const load = () => Promise.all([import('./start-exec.ts'), import('./keeping.ts'
 interface Entry {
   readonly request: ExecOrders;
   cause: ExecCause | null;
+  /** Whether a fence ends it. */
+  isJoined: boolean;
   /** Acts on the cause; nothing before the command runs. */
   end: (cause: ExecCause) => void;
   lives: () => boolean;
@@ -29,7 +31,7 @@ export class Execs implements Executing {
   }
 
   async startExec(request: ExecOrders): Promise<Outcome<RunningExec>> {
-    const entry: Entry = { request, cause: null, end: () => {}, lives: () => true };
+    const entry: Entry = { request, cause: null, isJoined: request.withLease, end: () => {}, lives: () => true };
     this.#entries.add(entry);
     const undo: (() => unknown)[] = [];
     const finish = async (): Promise<void> => {
@@ -52,20 +54,23 @@ export class Execs implements Executing {
 
   async clearExec(run: string, activation: string): Promise<void> {
     if (!(await this.#endGroups(run, activation))) throw new Error(`processes of ${run} outlive SIGKILL`);
-    // Looking at them removes the files of those that have ended.
-    await this.#context.joins.joined(activation);
+    // Looking at them removes the files of those that have ended. One under a manager stands in none of those groups.
+    const left = (await this.#context.joins.joined(activation)).find(({ name }) => name === run);
+    const stopped = await left?.stop(0);
+    if (stopped?.kind === 'unknown') throw new Error(`${run} may live on: ${stopped.because}`);
   }
 
-  /** Ends the commands of an activation. A fence concerns only those that may write. */
+  /** Ends the commands of an activation. A fence concerns only those that have joined it. */
   endOf(activation: string, cause: ExecCause): void {
     const concerned = [...this.#entries].filter(
-      ({ request }) => request.activation.activation === activation && (request.withLease || cause !== 'fenced'),
+      ({ request, isJoined }) => request.activation.activation === activation && (isJoined || cause !== 'fenced'),
     );
     for (const entry of concerned) tell(entry, cause);
   }
 
   #follow(entry: Entry, started: StartedExec, finish: () => Promise<void>): RunningExec {
     const streams = started.streams.attach(started.pipes);
+    entry.isJoined = started.isJoined;
     const { from } = this.#context.machine;
     const spawned = identify(started.pid, null, from);
     const lives = (): boolean => spawned.kind === 'seen' && vital(spawned.value, from).kind === 'seen';

@@ -38,7 +38,8 @@ const held = orders.databases.filter((file) => existsSync(file)).map(holdOpen);
 if (runs !== null) process.seteuid?.(0);
 process.stdout.on('error', () => {}).write('ready\n');
 
-await text(process.stdin).catch(() => '');
+const managed = await text(process.stdin).catch(() => '');
 for (const database of held) database?.close();
 const [{ systemTimers }, { endGroups }] = await Promise.all([import('@idunn/kernel'), import('./keeping.ts')]);
-await endGroups(orders.groups, systemTimers);
+const { unified, legacy } = orders.groups;
+await endGroups({ unified: managed === '' ? unified : [...unified, managed], legacy }, systemTimers);

@@ -18,8 +18,14 @@ export interface KeeperOrders {
   readonly runs: RunsAs | null;
 }
 
-/** Starts the keeper of a command. Answers, once it keeps, the function that dismisses it. */
-export function startKeeper(orders: KeeperOrders): Promise<Outcome<() => Promise<void>>> {
+export interface Keeper {
+  /** Adds the directory of the control group that a manager gave the command. */
+  watch(group: string): void;
+  dismiss(): Promise<void>;
+}
+
+/** Starts the process that ends a command when the daemon dies. Resolves once it is ready. */
+export function startKeeper(orders: KeeperOrders): Promise<Outcome<Keeper>> {
   const keeper = spawn(process.execPath, [...ARGV, JSON.stringify(orders)], {
     cwd: '/',
     env: {},
@@ -35,8 +41,10 @@ export function startKeeper(orders: KeeperOrders): Promise<Outcome<() => Promise
     keeper.kill('SIGKILL');
     await closed;
   };
+  keeper.stdin.on('error', () => {});
+  const watch = (group: string): void => void keeper.stdin.write(group);
   return Promise.race([
-    new Promise<Outcome<typeof dismiss>>((resolve) => void keeper.stdout.once('data', () => resolve(ok(dismiss)))),
+    new Promise<Outcome<Keeper>>((resolve) => void keeper.stdout.once('data', () => resolve(ok({ watch, dismiss })))),
     closed.then((why) => refused(refusal('exec-not-started', `The keeper of the command did not start: ${why}.`))),
   ]);
 }

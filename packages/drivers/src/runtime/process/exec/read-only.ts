@@ -1,11 +1,8 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Exit } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { messageOf } from '../../../system/errors.ts';
 import { bornInside } from '../../../system/linux/control-group.ts';
 import type { LimitPlan } from '../../../system/linux/limits.ts';
@@ -20,16 +17,6 @@ import type { OpenedStreams } from './streams.ts';
 
 /** How long the trial of a sandbox may take, in milliseconds. */
 const TRIAL_MS = 10_000;
-
-/** Where the state lies: its root, and each store that a link leads out of it. */
-export function statePaths(state: StateContract | null): readonly string[] {
-  if (state === null) return [];
-  const found = [state.root, ...state.stores.map(({ path }) => join(state.root, path))].filter(existsSync);
-  const [root, ...stores] = found.map((path) => realpathSync(path));
-  if (root === undefined) return [];
-  const outside = stores.filter((path) => path !== root && !path.startsWith(`${root}/`));
-  return [root, ...outside.map((path) => (statSync(path).isDirectory() ? path : dirname(path)))];
-}
 
 /**
  * Words before argv that show the machine as it is, but these paths read-only. The pid namespace closes the way to

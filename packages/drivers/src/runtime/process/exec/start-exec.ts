@@ -1,35 +1,44 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { makeDirectory } from '../../../system/files.ts';
 import { legacyGroups } from '../../../system/linux/limits.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import { prepareStart } from '../../activations/driver.ts';
 import { logPathIn } from '../../activations/log-names.ts';
+import { withDynamicUsers } from '../../activations/users.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
-import type { Joining } from '../../supervisor/joining.ts';
-import type { StartRequest } from '../../supervisor/port.ts';
+import type { Joining, JoinStart } from '../../supervisor/joining.ts';
+import type { SeparateUsers, StartRequest } from '../../supervisor/port.ts';
 import { statusOf } from '../find.ts';
-import { JOINED } from '../join/joined-files.ts';
+import { JOINED, joinedDirectory, joinedFiles } from '../join/joined-files.ts';
+import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
 import { groupOf, legacyName, type ProcessHost, prepareGroups } from '../start.ts';
-import { readProcess, readTicket, type Ticket } from '../ticket.ts';
+import { readProcess, readTicket } from '../ticket.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
-import { commandWords } from './command.ts';
+import { commandWords, imageCommandWords } from './command.ts';
 import { type KeeperOrders, startKeeper } from './keeping.ts';
-import { readOnlyWords, type SpawnedCommand, spawnReadOnly, statePaths } from './read-only.ts';
-import { type OpenedStreams, openPipes } from './streams.ts';
+import { readOnlyWords, type SpawnedCommand, spawnReadOnly } from './read-only.ts';
+import { statePaths } from './state-paths.ts';
+import { type OpenedStreams, openFifos, openPipes } from './streams.ts';
 import { openTerminal } from './terminal.ts';
 
-export interface ExecContext {
+export interface ExecContext extends Pick<SeparateUsers, 'reserveUsers'> {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly joins: Pick<Joining, 'startJoined' | 'joined'>;
+  readonly managed: () => Promise<ManagedSupervisor>;
   readonly isStopping: (activation: string) => boolean;
 }
 
-export type StartedExec = SpawnedCommand & { readonly streams: OpenedStreams };
+export type StartedExec = SpawnedCommand & {
+  readonly streams: OpenedStreams;
+  /** It has joined the activation, so the lease moves only after its end. */
+  readonly isJoined: boolean;
+};
 
 /** Every group that a command may stand in: its own, or the one below the activation that it joined. */
 export function groupsOf({ options, machine }: ExecContext, run: string, activation: string): KeeperOrders['groups'] {
@@ -41,18 +50,6 @@ export function groupsOf({ options, machine }: ExecContext, run: string, activat
       join(hierarchy.mount, path),
     ),
   };
-}
-
-/** Only a job ends before the lease moves, so only that is offered for writing (I1). */
-function insteadOfExec({ target, manager, runs }: Ticket, process: ReturnType<typeof readProcess>): string {
-  const write =
-    manager?.driver === 'systemd'
-      ? `To write its state, declare a [[job]] and run idunn job run ${target} JOB.`
-      : `To write its state, run idunn down ${target} first.`;
-  if (process === null || process === 'damaged') return write;
-  const user = runs === undefined ? '' : ` --setuid ${runs.uid} --setgid ${runs.gid}`;
-  const shell = `sudo nsenter --target ${process.pid} --mount --root --wd${user} sh`;
-  return `${write} To look at its files, without lease or limits: ${shell}`;
 }
 
 /** Starts a command under its keeper. `undo` collects what has to be undone afterwards, however it went. */
@@ -68,32 +65,59 @@ export async function startCommand(
   const main = readTicket(files);
   const notServing = refused(refusal('exec-not-serving', `The admitted process of ${target} does not run.`));
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
-  if (main.manager !== undefined) {
-    const reason = `${target} runs under the driver "${main.manager.driver}", and a command would run outside it.`;
-    return refused(refusal('join-unsupported', reason, { remedy: insteadOfExec(main, readProcess(files)) }));
-  }
+  const isolated = main.manager === undefined ? ok(false) : await (await context.managed()).isolates(main.manager);
+  if (!isolated.ok) return isolated;
+  // A manager that isolates its processes makes the state read-only itself. Otherwise bubblewrap does.
+  const isJoined = withLease || isolated.value;
   const runs = main.runs ?? null;
-  const log = logPathIn(options.roots.logs, target, activation);
-  const prepared = await prepareStart(options, { ...request, requestId: run, start: 'overlapping' }, log);
+  const prepared = await prepareCommand(request, context);
   if (!prepared.ok) return prepared;
-  const words = commandWords(request, prepared.value.command);
-  if (!words.ok) return words;
-  const confined = withLease ? ok(null) : await confine(request, context, files.directory, runs);
+  const confined = isJoined ? ok(null) : await confine(request, context, files.directory, runs);
   if (!confined.ok) return confined;
 
   const sqlite = (withLease ? [] : (state?.stores ?? [])).filter(({ kind }) => kind === 'sqlite');
   const databases = sqlite.map(({ path }) => join(state?.root ?? '', path));
   const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, runs });
   if (!keeper.ok) return keeper;
-  undo.push(keeper.value);
+  undo.push(keeper.value.dismiss);
   if (context.isStopping(activation)) return notServing;
-  const streams = (terminal === null ? null : openTerminal(terminal, runs, options.timers)) ?? openPipes(runs);
+  const isManaged = isJoined && main.manager !== undefined;
+  if (isManaged) await makeDirectory(joinedDirectory(files));
+  const size = isManaged && !isolated.value ? null : terminal;
+  const streams =
+    (size && openTerminal(size, runs, options.timers)) ??
+    (isManaged ? await openFifos(join(joinedDirectory(files), run)) : openPipes(runs));
   undo.push(() => streams.close());
+  const { stdio, paths } = streams;
+  const how = isManaged && paths !== undefined ? { attached: { streams: paths, isReadOnly: !withLease } } : { stdio };
   const started =
     confined.value === null
-      ? await joinTree({ ...prepared.value, command: words.value }, context, streams)
-      : await spawnReadOnly(words.value, confined.value, streams);
-  return started.ok ? ok({ ...started.value, streams }) : started;
+      ? await joinTree({ ...prepared.value, name: run, ...how }, context)
+      : await spawnReadOnly(prepared.value.command, confined.value, streams);
+  if (!started.ok) return started;
+  const identity = isManaged ? readProcess(joinedFiles(files, run)) : null;
+  const unified = machine.hierarchies.find(({ name }) => name === 'unified');
+  if (identity !== 'damaged' && identity?.controlGroup && unified) {
+    keeper.value.watch(join(unified.mount, identity.controlGroup));
+  }
+  return ok({ ...started.value, streams, isJoined });
+}
+
+/** The start of the activation's program, with the command in its place. */
+async function prepareCommand(request: ExecOrders, context: ExecContext): Promise<Outcome<StartRequest>> {
+  const { options } = context;
+  const named = await withDynamicUsers(context, request);
+  if (!named.ok) return named;
+  const log = logPathIn(options.roots.logs, request.target, request.activation.activation);
+  const prepared = await prepareStart(options, { ...named.value, requestId: request.run, start: 'overlapping' }, log);
+  if (!prepared.ok) return prepared;
+  const { launch, command } = prepared.value;
+  if (launch.program.kind === 'image') {
+    const program = { ...launch.program, entrypoint: [] };
+    return ok({ ...prepared.value, launch: { ...launch, program }, command: imageCommandWords(request, command) });
+  }
+  const words = commandWords(request, command);
+  return words.ok ? ok({ ...prepared.value, command: words.value }) : words;
 }
 
 /** It gets the program's limits for itself, so that it cannot use up the program's (I7). */
@@ -109,14 +133,11 @@ async function confine(request: ExecOrders, context: ExecContext, directory: str
   return limits.ok ? ok({ sandbox: sandbox.value, limits: limits.value, runs }) : limits;
 }
 
-async function joinTree(
-  request: StartRequest,
-  context: ExecContext,
-  { stdio }: OpenedStreams,
-): Promise<Outcome<SpawnedCommand>> {
-  const joined = await context.joins.startJoined({ ...request, name: request.requestId, stdio });
+async function joinTree(request: JoinStart, context: ExecContext): Promise<Outcome<SpawnedCommand>> {
+  const joined = await context.joins.startJoined(request);
   if (!joined.ok) return joined;
-  const { pipes, pid, ended } = joined.value;
-  if (pipes === null) throw new TypeError('the id of a command is used once');
+  const { pid, ended } = joined.value;
+  // A managed command has fifos.
+  const pipes = joined.value.pipes ?? { stdin: null, stdout: null, stderr: null };
   return ok({ pid, pipes, exit: ended, leader: () => pid });
 }

@@ -1,20 +1,25 @@
-import { closeSync, fchownSync } from 'node:fs';
+import { chmodSync, closeSync, constants, fchownSync, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { libc } from '@idunn/kernel/ownership';
+import { makeFifo } from '../../../system/files.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { ExecStreams } from '../../supervisor/executing.ts';
-import type { Pipes, StandardStream } from '../../supervisor/joining.ts';
+import type { Attached, Pipes, StandardStream } from '../../supervisor/joining.ts';
 
 /** Standard streams that wait for their command. */
 export interface OpenedStreams {
   readonly hasTerminal: boolean;
   readonly stdio: readonly [StandardStream, StandardStream, StandardStream];
+  /** Where a command that is no child of the daemon opens them. Pipes have no paths. */
+  readonly paths?: Attached['streams'];
   /** Call once the command is born. */
   attach(pipes: Pipes): ExecStreams;
   /** Call once no process has them any more, or none ever will. What was written can still be read. */
   close(): void;
 }
+
+type Pipe = { readonly read: number; readonly write: number } | null;
 
 const CLOSE_ON_EXEC = 0o2_000_000;
 
@@ -24,8 +29,30 @@ export function giveDescriptor(descriptor: number, runs: RunsAs | null): void {
 }
 
 /** Real pipes where the runtime can make them: Node's own are sockets, which `/dev/stdin` cannot open. */
-export function openPipes(runs: RunsAs | null): OpenedStreams {
-  const [input, output, errors] = [pipe(runs), pipe(runs), pipe(runs)];
+export const openPipes = (runs: RunsAs | null): OpenedStreams =>
+  streamsOver([pipe(runs), pipe(runs), pipe(runs)], true);
+
+/** Fifos whose paths begin with `stem`, which lies in a private directory. */
+export async function openFifos(stem: string): Promise<OpenedStreams> {
+  const paths = [`${stem}.stdin`, `${stem}.stdout`, `${stem}.stderr`] as const;
+  for (const path of paths) {
+    await makeFifo(path);
+    chmodSync(path, 0o666);
+  }
+  const ends = (path: string): Pipe => ({
+    read: openSync(path, constants.O_RDONLY | constants.O_NONBLOCK),
+    write: openSync(path, constants.O_WRONLY | constants.O_NONBLOCK),
+  });
+  const streams = streamsOver([ends(paths[0]), ends(paths[1]), ends(paths[2])], false);
+  const close = (): void => {
+    streams.close();
+    for (const path of paths) rmSync(path, { force: true });
+  };
+  return { ...streams, paths, close };
+}
+
+/** A command that inherits nothing opens its ends later. Until it has ended, the daemon keeps those open too. */
+function streamsOver([input, output, errors]: readonly [Pipe, Pipe, Pipe], isInherited: boolean): OpenedStreams {
   const theirs = [input?.read, output?.write, errors?.write];
   const ours = [input?.write, output?.read, errors?.read];
   const closeAll = (descriptors: (number | undefined)[]): void => {
@@ -37,7 +64,7 @@ export function openPipes(runs: RunsAs | null): OpenedStreams {
     hasTerminal: false,
     stdio: [input?.read ?? 'pipe', output?.write ?? 'pipe', errors?.write ?? 'pipe'],
     attach(pipes) {
-      closeAll(theirs);
+      if (isInherited) closeAll(theirs);
       ours.length = 0;
       const sink = input === null ? pipes.stdin : new Socket({ fd: input.write, readable: false, writable: true });
       const stdout = output === null ? pipes.stdout : reading(output.read);
@@ -60,7 +87,7 @@ export function openPipes(runs: RunsAs | null): OpenedStreams {
   };
 }
 
-function pipe(runs: RunsAs | null): { readonly read: number; readonly write: number } | null {
+function pipe(runs: RunsAs | null): Pipe {
   const ends = new Int32Array(2);
   if (libc()?.pipe2(ends, CLOSE_ON_EXEC) !== 0) return null;
   const [read = -1, write = -1] = ends;

@@ -28,8 +28,9 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
     closeSync(master);
     return null;
   }
+  const path = name.toString('utf8', 0, name.indexOf(0));
   // Held to the end: Node takes a hang-up for the end of the output, though some is unread.
-  const slave = openSync(name.subarray(0, name.indexOf(0)), constants.O_RDWR | constants.O_NOCTTY);
+  const slave = openSync(path, constants.O_RDWR | constants.O_NOCTTY);
   giveDescriptor(slave, runs);
   const reader = new ReadStream(master).on('error', () => {});
   const stdout = reader.pipe(new PassThrough(), { end: false });
@@ -55,6 +56,7 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
   return {
     hasTerminal: true,
     stdio: [slave, slave, slave],
+    paths: [path, path, path],
     attach: () => ({ hasTerminal: true, stdout, stderr: null, write, endInput: () => {}, resize }),
     close() {
       reader.unpipe(stdout);

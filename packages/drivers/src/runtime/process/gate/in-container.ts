@@ -1,13 +1,33 @@
 import { spawn } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, statSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { takeStreams } from './as-parent.ts';
 import type { GateOrders } from './orders.ts';
 
 /** As a shell ends when it finds no program. */
 const NOT_FOUND = 127;
+/** A task that is ended before its program runs has not succeeded. */
+const ENDED_BY_SIGTERM = 143;
 
 /** What a launcher does first in a container. Answers the file of the image that the program is. */
-export function enterContainer({ argv: [name], environment, portRelay }: GateOrders, log: string): string {
+export function enterContainer(
+  { argv: [name], environment, portRelay, streams, opened }: GateOrders,
+  log: string,
+): string {
+  if (streams === undefined) {
+    takeLog(log);
+    // The first process of a container gets only the signals that it catches.
+    process.on('SIGTERM', () => process.exit(opened === undefined ? ENDED_BY_SIGTERM : 0));
+  } else takeStreams(streams);
+  if (portRelay) spawn(portRelay[0], portRelay.slice(1), { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
+  const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
+  const found = places.map((place) => resolve(place, name)).find(isExecutable);
+  if (found !== undefined) return found;
+  writeSync(2, `idunn: the image has no program ${name} that user ${process.getuid?.()} may execute\n`);
+  return process.exit(NOT_FOUND);
+}
+
+function takeLog(log: string): void {
   // A container that somebody starts again has no relay. It ends here, where the opens below would wait for ever.
   const relayed = openSync(log, constants.O_WRONLY | constants.O_NONBLOCK);
   // The output goes past the engine, so no line is lost while the daemon or the engine is away.
@@ -16,14 +36,6 @@ export function enterContainer({ argv: [name], environment, portRelay }: GateOrd
     if (openSync(log, 'a') !== descriptor) throw new Error('the log did not take the place of the output');
   }
   closeSync(relayed);
-  // The first process of a container gets only the signals that it catches.
-  process.on('SIGTERM', () => process.exit(0));
-  if (portRelay) spawn(portRelay[0], portRelay.slice(1), { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
-  const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
-  const found = places.map((place) => resolve(place, name)).find(isExecutable);
-  if (found !== undefined) return found;
-  writeSync(2, `idunn: the image has no program ${name} that user ${process.getuid?.()} may execute\n`);
-  return process.exit(NOT_FOUND);
 }
 
 function isExecutable(file: string): boolean {

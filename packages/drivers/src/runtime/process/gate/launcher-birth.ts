@@ -1,7 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
 import { placePrivate } from '../../../system/files.ts';
 import { leaseFileOf } from '../../../system/user/lease-carriers.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
@@ -18,6 +17,8 @@ const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
 const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
 export const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
 const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
+
+type Inside = ImagePrograms['inside'];
 
 /** A launcher is a small Node program, and stands under its program's limits. */
 const LEAST = { memoryBytes: 100_663_296, processes: 10 } as const;
@@ -39,41 +40,71 @@ export async function orderLauncher(
   wrapper: readonly string[],
   files: ProcessFiles,
   runs: RunsAs | null,
-  inside?: ImagePrograms<ManagerContract>['inside'],
+  inside?: Inside,
 ): Promise<Outcome<LauncherBirth>> {
-  const { memoryBytes, processes } = request.launch.limits;
-  if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
-  if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
   const state = request.start === 'gated' ? request.state : null;
   if (request.start === 'gated' && state?.lease !== 'file')
     throw new TypeError('a gated start has its lease in a file');
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
   const { manager } = request.launch;
   const port = manager?.driver === 'container' ? manager.port : undefined;
-  const node = [...(inside?.node ?? ([process.execPath] as const)), ...NODE_WORDS] as const;
-  const orders: GateOrders = {
-    schema: 'idunn.gate-orders/v1',
-    activation: request.activation.activation,
+  const orders = {
     stateId: state?.stateId ?? '',
-    socket: files.gate,
     opened: files.opened,
     lease: state === null ? null : leaseFileOf(state),
+    ...(port === undefined
+      ? {}
+      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
+    argv: [program, ...args] as const,
+  };
+  const launcher = await placeOrders(request, words, files, runs, inside, orders);
+  if (!launcher.ok || wrapper.length === 0) return launcher;
+  return ok({ ...launcher.value, gate: { ...launcher.value.gate, passing: digestJson(orders.argv) } });
+}
+
+/** Writes the orders of a task in a container. Its launcher waits for no grant, and starts no relay. */
+export function orderTask(
+  request: LaunchRequest,
+  words: LaunchWords,
+  files: ProcessFiles,
+  runs: RunsAs | null,
+  inside: Inside,
+  streams: Inside['streams'] | null,
+): Promise<Outcome<LauncherBirth>> {
+  const orders = { stateId: '', lease: null, argv: words.argv, ...(streams && { streams }) };
+  return placeOrders(request, words, files, runs, inside, orders);
+}
+
+async function placeOrders(
+  { activation: { activation }, launch }: LaunchRequest,
+  words: LaunchWords,
+  files: ProcessFiles,
+  runs: RunsAs | null,
+  inside: Inside | undefined,
+  own: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
+): Promise<Outcome<LauncherBirth>> {
+  const { memoryBytes, processes } = launch.limits;
+  if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
+  if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
+  const orders: GateOrders = {
+    schema: 'idunn.gate-orders/v1',
+    activation,
+    socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
-    ...(port === undefined ? {} : { portRelay: [...node, PORT_RELAY, endpointSocketIn(files.directory), `${port}`] }),
-    argv: [program, ...args],
+    ...own,
     environment: words.environment,
   };
   await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
-  const argv = [...node, LAUNCHER, files.orders] as const;
-  const environment = { IDUNN_ACTIVATION: orders.activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
+  const argv = [...nodeIn(inside), LAUNCHER, files.orders] as const;
+  const environment = { IDUNN_ACTIVATION: activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
   return ok({
     words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },
-    gate: {
-      launcher: { argv: digestJson(argv), entry: LAUNCHER },
-      passing: wrapper.length === 0 ? null : digestJson(orders.argv),
-    },
+    gate: { launcher: { argv: digestJson(argv), entry: LAUNCHER }, passing: null },
   });
 }
+
+const nodeIn = (inside: Inside | undefined) =>
+  [...(inside?.node ?? ([process.execPath] as const)), ...NODE_WORDS] as const;
 
 const tooLittle = (limit: keyof typeof LEAST, least: number): Outcome<never> =>
   refused(

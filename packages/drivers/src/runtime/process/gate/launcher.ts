@@ -3,6 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { READ_ROW } from '../../../state/sqlite-lease/tables.ts';
+import { runAsParent } from './as-parent.ts';
 import { enterContainer } from './in-container.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders, type GateRefusal } from './orders.ts';
 
@@ -35,8 +36,9 @@ const server = createServer((socket) => {
   });
 });
 server.maxConnections = CONNECTION_LIMIT;
-if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
-server.listen(orders.socket);
+if (orders.streams !== undefined) runAsParent(program, orders);
+else if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
+else server.listen(orders.socket);
 
 /** Becomes the program, or says why not and goes on waiting. */
 function answer(socket: Socket, line: string): void {
@@ -77,6 +79,7 @@ function namedByRow(epoch: number): string | null {
 }
 
 function takeGate(epoch: number): string | null {
+  if (orders.opened === undefined) return null;
   const draft = `${orders.opened}.draft`;
   const opened: GateOpened = { schema: 'idunn.gate-opened/v1', activation: orders.activation, epoch };
   writeFileSync(draft, `${JSON.stringify(opened)}\n`, { mode: 0o600 });

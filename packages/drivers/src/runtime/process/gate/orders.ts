@@ -5,12 +5,14 @@ export interface GateOrders {
   readonly stateId: string;
   /** Where it listens for its grant. */
   readonly socket: string;
-  /** Created exclusively by the launcher before it becomes the program: a gate opens once (I1). */
-  readonly opened: string;
+  /** Created exclusively by the launcher before it becomes the program: a gate opens once (I1). A task has none. */
+  readonly opened?: string;
   /** The lease file; its row is read again at the gate. `null`: nothing is waited for. */
   readonly lease: string | null;
   /** In a container: the fifo that takes the output. */
   readonly log?: string;
+  /** In a container, for an operator's command: the paths of its input, output and errors. */
+  readonly streams?: readonly [string, string, string];
   /** In a container with a fixed port: the words of the relay to it, which is started beside the launcher. */
   readonly portRelay?: readonly [string, ...string[]];
   /** The program, with what holds its limits before it. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { namesIn, removeEmpty, unlinkIfThere } from '../../../system/files.ts';
-import type { ProcessFiles } from '../process-files.ts';
+import { type ProcessFiles, processFiles } from '../process-files.ts';
 
 const TICKET = '.ticket.json';
 
@@ -18,7 +18,15 @@ export function joinedFiles(files: ProcessFiles, name: string): ProcessFiles {
     process: `${stem}.process.json`,
     alive: `${stem}.alive`,
     output: `${stem}.output`,
+    orders: `${stem}.orders.json`,
   };
+}
+
+/** The files of a name that a manager was given: `ACTIVATION`, or `ACTIVATION.NAME` for a joined process. */
+export function managedFiles(runtime: string, name: string): ProcessFiles {
+  const [activation = '', ...joined] = name.split('.');
+  const files = processFiles(runtime, activation);
+  return joined.length === 0 ? files : joinedFiles(files, joined.join('.'));
 }
 
 export async function joinedNames(files: ProcessFiles): Promise<readonly string[]> {
@@ -27,8 +35,8 @@ export async function joinedNames(files: ProcessFiles): Promise<readonly string[
 }
 
 /** The ticket goes last: a repeat after a crash needs it to find the rest. */
-export async function removeJoined({ alive, output, process, ticket }: ProcessFiles): Promise<void> {
-  for (const file of [alive, output, process, ticket]) await unlinkIfThere(file);
+export async function removeJoined({ alive, output, orders, process, ticket }: ProcessFiles): Promise<void> {
+  for (const file of [alive, output, orders, process, ticket]) await unlinkIfThere(file);
 }
 
 export async function removeAllJoined(files: ProcessFiles): Promise<void> {

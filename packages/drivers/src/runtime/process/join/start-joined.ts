@@ -107,15 +107,9 @@ async function joinManaged(
   context: JoinContext,
 ): Promise<Joined> {
   const { from } = context.machine;
-  const running = await executed(request.command, context.digests);
-  if (!running.ok) return running;
   const unleased = await withoutLease(request, context.options);
   if (unleased !== null) return closed(request, unleased);
-  const { words, marks } = running.value;
-  const ticket = { ...ticketFor(request, words, from, null, null, null), ...marks, manager: main.manager };
-  const started = await (await context.managed()).joins.start(request, words, ticket, main.runs, async () => {
-    await makeDirectory(joinedDirectory(files));
-    await placePrivate(joinedFiles(files, request.name).ticket, `${JSON.stringify(ticket)}\n`);
+  const started = await (await context.managed()).joins.start(request, main, () => {
     // I1: whoever sees the main process gone after this look also sees the ticket.
     if (statusOf(main, files, from) !== 'running') return closed(request, NOT_RUNNING);
     return context.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');

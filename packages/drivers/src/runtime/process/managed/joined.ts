@@ -2,16 +2,15 @@ import type { Exit, StopAnswer } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
-import type { LaunchWords } from '../../activations/launch-words.ts';
+import { makeDirectory, placePrivate } from '../../../system/files.ts';
 import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FoundProcess } from '../find.ts';
-import { joinedFiles, joinedNames } from '../join/joined-files.ts';
-import type { ProcessDriverOptions } from '../options.ts';
+import { joinedDirectory, joinedFiles, joinedNames } from '../join/joined-files.ts';
 import { offerOutputFor } from '../output.ts';
 import { processFiles } from '../process-files.ts';
+import { type ProcessContext, ticketFor } from '../start.ts';
 import { readTicket, type Ticket } from '../ticket.ts';
-import { bindsFor } from '../writable/binds.ts';
-import { pathsOf } from './paths.ts';
+import { prepareLaunch } from './launch.ts';
 import type { Managed, ManagedProcesses } from './processes.ts';
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
@@ -19,33 +18,42 @@ const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 /** The further processes of managed activations. Each has a name and a group of its own at the manager. */
 export class ManagedJoins {
   readonly #processes: ManagedProcesses;
-  readonly #options: ProcessDriverOptions;
+  readonly #context: ProcessContext;
 
-  constructor(processes: ManagedProcesses, options: ProcessDriverOptions) {
+  constructor(processes: ManagedProcesses, context: ProcessContext) {
     this.#processes = processes;
-    this.#options = options;
+    this.#context = context;
   }
 
-  /** `begin` places the ticket. A quick job may be over before it can be identified: then its exit is the answer. */
+  /**
+   * `mayBegin` is asked once the ticket is on the disk. A quick job may end before it can be identified: then its exit
+   * is the answer.
+   */
   async start(
     request: JoinStart,
-    words: LaunchWords,
-    ticket: Ticket & { readonly manager: ManagerContract },
-    runs: Ticket['runs'],
-    begin: () => Promise<Outcome<unknown>>,
+    { activation, manager: contract, runs }: Ticket & { readonly manager: ManagerContract },
+    mayBegin: () => Outcome<unknown>,
   ): Promise<Outcome<{ readonly identity: ProcessIdentity } | { readonly exit: Exit }>> {
-    const { activation, manager: contract } = ticket;
+    const { options, machine } = this.#context;
     const [name, files] = [`${activation}.${request.name}`, this.#files(activation, request.name)];
-    const paths = pathsOf(request, words, null, files, this.#options);
     const manager = await this.#processes.names.manager(contract.driver);
     if (!manager.ok) return manager;
-    const binds = await bindsFor(request, runs ?? null, this.#options);
-    if (!binds.ok) return binds;
-    const start = { name, contract, request, words, runs: runs ?? null, paths, ...binds.value };
-    const started = await this.#processes.start({ name, files, ticket, contract }, start, async () => {
-      const begun = await begin();
-      return begun.ok ? offerOutputFor(manager.value, files, request, this.#options) : begun;
-    });
+    await makeDirectory(joinedDirectory(files));
+    const { attached } = request;
+    const order = { role: 'task', request, files, runs: runs ?? null, ...(attached && { attached }) } as const;
+    const launch = await prepareLaunch(manager.value, order, this.#context);
+    if (!launch.ok) return launch;
+    const { words, marks, start } = launch.value;
+    const ticket = { ...ticketFor(request, words, machine.from, null, null, null), ...marks, manager: contract };
+    const started = await this.#processes.start(
+      { name, files, ticket, contract },
+      { ...start, name, contract },
+      async () => {
+        await placePrivate(files.ticket, `${JSON.stringify(ticket)}\n`);
+        const begun = mayBegin();
+        return begun.ok && attached === undefined ? offerOutputFor(manager.value, files, request, options) : begun;
+      },
+    );
     if (started.ok) return ok({ identity: started.value });
     const exit = this.#processes.names.exit(name);
     return exit === null ? started : ok({ exit });
@@ -58,7 +66,7 @@ export class ManagedJoins {
 
   /** The first of an activation's further processes that is not proven gone. */
   async findAny(activation: string): Promise<Evidence<FoundProcess>> {
-    for (const name of await joinedNames(processFiles(this.#options.roots.runtime, activation))) {
+    for (const name of await joinedNames(processFiles(this.#context.options.roots.runtime, activation))) {
       const found = await this.find(activation, name);
       if (found.kind !== 'absent') return found;
     }
@@ -67,7 +75,8 @@ export class ManagedJoins {
 
   /** An empty name means all of them. */
   async stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
-    const names = name === '' ? await joinedNames(processFiles(this.#options.roots.runtime, activation)) : [name];
+    const names =
+      name === '' ? await joinedNames(processFiles(this.#context.options.roots.runtime, activation)) : [name];
     const answers = await Promise.all(
       names.map(async (each): Promise<StopAnswer> => {
         const found = await this.find(activation, each);
@@ -89,12 +98,12 @@ export class ManagedJoins {
   #managed(activation: string, name: string): Managed | null {
     const files = this.#files(activation, name);
     const own = readTicket(files);
-    const ticket = own === 'damaged' ? readTicket(processFiles(this.#options.roots.runtime, activation)) : own;
+    const ticket = own === 'damaged' ? readTicket(processFiles(this.#context.options.roots.runtime, activation)) : own;
     if (ticket === null || ticket === 'damaged' || ticket.manager === undefined) return null;
     return { name: `${activation}.${name}`, files, ticket, contract: ticket.manager };
   }
 
   #files(activation: string, name: string) {
-    return joinedFiles(processFiles(this.#options.roots.runtime, activation), name);
+    return joinedFiles(processFiles(this.#context.options.roots.runtime, activation), name);
   }
 }

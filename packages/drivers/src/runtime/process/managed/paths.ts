@@ -1,13 +1,16 @@
 import { findPackageJSON } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { ManagerContract } from '@idunn/release';
+import type { ManagerContract, StateContract } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ManagedStart } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { statePaths } from '../exec/state-paths.ts';
 import type { ProcessFiles } from '../process-files.ts';
+
+type Paths = ManagedStart<ManagerContract>['paths'];
 
 export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
 
@@ -21,7 +24,7 @@ export function pathsOf(
   launcher: LaunchWords | null,
   files: ProcessFiles,
   options: Pick<WorkloadDriverOptions, 'artifactFile' | 'observerEndpoint'>,
-): ManagedStart<ManagerContract>['paths'] {
+): Paths {
   const release = options.artifactFile(request.release, '', '');
   // The whole directory, because each observer makes a new socket.
   const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
@@ -37,3 +40,8 @@ export function pathsOf(
     write: [files.directory, ...(request.state === null ? [] : [request.state.root])],
   };
 }
+
+export const withoutWrites = ({ read, write }: Paths, state: StateContract | null): Paths => ({
+  read: [...new Set([...read, ...write, ...statePaths(state)])],
+  write: [],
+});

@@ -26,6 +26,8 @@ export interface Managed {
 
 /** A manager learns of an exit a moment after /proc shows it: looks, and milliseconds between them. */
 const EXIT_LOOKS = 20;
+/** The exit of a job or command is its result, so it is worth a longer wait. */
+const TASK_EXIT_LOOKS = 400;
 const EXIT_LOOK_MS = 25;
 
 /** Starts, finds and stops processes through their managers, and proves each answer by /proc where it can. */
@@ -175,7 +177,8 @@ export class ManagedProcesses {
 
   /** How a process that has ended did so, as far as its manager knows. */
   async exit(name: string, contract: ManagerContract): Promise<Exit | null> {
-    for (let left = EXIT_LOOKS; left > 0 && this.names.exit(name) === null; left -= 1) {
+    const looks = name.includes('.') ? TASK_EXIT_LOOKS : EXIT_LOOKS;
+    for (let left = looks; left > 0 && this.names.exit(name) === null; left -= 1) {
       const state = await this.names.ask(name, contract);
       if (state.kind !== 'seen' || state.value.kind === 'ended') break;
       await pause(this.#context.timers, EXIT_LOOK_MS);

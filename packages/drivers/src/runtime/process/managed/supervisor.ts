@@ -42,7 +42,7 @@ export class ManagedSupervisor {
     this.#context = context;
     this.#names = new ManagedNames(managers, onHint);
     this.processes = new ManagedProcesses(this.#names, { from: machine.from, unified, timers: options.timers, killMs });
-    this.joins = new ManagedJoins(this.processes, options);
+    this.joins = new ManagedJoins(this.processes, context);
     this.disagreements = new Disagreements(this.#names, options);
   }
 
@@ -112,6 +112,12 @@ export class ManagedSupervisor {
     this.#names.forgetExit(activation);
     this.disagreements.forget(activation);
     await this.clear(null, activation);
+  }
+
+  /** See `ProcessManager.isolates`. */
+  async isolates({ driver }: ManagerContract): Promise<Outcome<boolean>> {
+    const manager = await this.#names.manager(driver);
+    return manager.ok ? ok(manager.value.isolates === true) : manager;
   }
 
   async reserveUsers(target: string, contract: ManagerContract | undefined): Promise<Outcome<WorkloadIdentity>> {

@@ -14,10 +14,14 @@ export function companionWords(
     if (!companion.rehearsed) continue;
     const words = launchWords({ ...context, launch: companionLaunch(context.launch, companion) });
     if (!words.ok) return words;
-    const argv = executedWords(words.value.argv, words.value.environment['PATH']);
+    const { name, settleMs, program } = companion;
+    // The container sets user and limits, and its PATH finds the program.
+    const isImage = program.kind === 'image';
+    const argv = isImage
+      ? ok(words.value.argv.slice(1))
+      : executedWords(words.value.argv, words.value.environment['PATH']);
     if (!argv.ok) return argv;
-    const { name, settleMs } = companion;
-    all.push({ name, argv: [...before, ...argv.value], cwd: words.value.cwd, settleMs });
+    all.push({ name, argv: [...(isImage ? [] : before), ...argv.value], cwd: words.value.cwd, settleMs });
   }
   return ok(all);
 }

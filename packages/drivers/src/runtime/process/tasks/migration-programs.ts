@@ -18,26 +18,29 @@ import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import { openWay } from '../../../system/user/way.ts';
-import { type RunsAs, userWords } from '../../../system/user/words.ts';
-import { type LaunchWords, launchWords } from '../../activations/launch-words.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+import { launchWords } from '../../activations/launch-words.ts';
 import { LogKeeper, scrubLogs } from '../../activations/log-keeper.ts';
 import { logPathIn } from '../../activations/log-names.ts';
 import { Redactors } from '../../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../../activations/secrets.ts';
+import { withDynamicUsers } from '../../activations/users.ts';
 import { firstLinesOf, linesOf, wholeLog, withKeptLog } from '../../logs/failure-log.ts';
-import { ALIVE_DESCRIPTOR, giveBirth } from '../launch.ts';
-import { executed } from '../launched.ts';
-import { closeOutput, openOutput } from '../output.ts';
+import type { ProcessManager } from '../../supervisor/manager.ts';
+import type { SeparateUsers } from '../../supervisor/port.ts';
+import { closeOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
 import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
 import type { FindSandbox } from '../rehearsal/sandbox.ts';
-import { clearGroups, groupOf, type ProcessContext, prepareGroups } from '../start.ts';
+import { clearGroups, groupOf, type ProcessContext } from '../start.ts';
 import { stopGroup } from '../stop.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
-import { prepareView } from '../writable/view.ts';
-import { migrationSandbox } from './sandbox.ts';
+import { inSandbox } from './in-sandbox.ts';
+import { SOCKETS } from './sandbox.ts';
+import type { RunTask, Task, TaskPlace } from './task.ts';
+import { endUnderManager, openManager, runUnderManager } from './under-manager.ts';
 import { activationOf, checkSealed } from './words.ts';
 
 const KILL_MS = 5_000;
@@ -46,16 +49,19 @@ const LAST_LINES = 20;
 /** So that the account fits the record of a refusal. */
 const LINE_CHARACTERS = 2_000;
 
-export interface ProgramDeps extends ProcessContext, Pick<ReleasePort, 'installed'> {
+export interface ProgramDeps
+  extends ProcessContext,
+    Pick<ReleasePort, 'installed'>,
+    Partial<Pick<SeparateUsers, 'reserveUsers'>> {
   /** Private, on a disk: one directory for each run whose processes may live. */
   readonly directory: string;
   readonly sandbox: FindSandbox;
   readonly hidden: () => readonly string[];
 }
 
-type Ready = MigrationStep & { readonly words: LaunchWords; readonly around: readonly string[] };
+type Ready = MigrationStep & { readonly place: TaskPlace; readonly run: RunTask };
 
-/** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
+/** Runs the programs of a change one after the other: under a manager that confines them, else in the sandbox. */
 export class MigrationPrograms implements MigrationTasks {
   readonly #deps: ProgramDeps;
 
@@ -64,7 +70,8 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async userOf(plan: Plan): Promise<Outcome<RunsAs | null>> {
-    return ok(chooseUser(plan.launch, plan.state, []));
+    const named = await withDynamicUsers(this.#deps, plan);
+    return named.ok ? ok(chooseUser(named.value.launch, plan.state, [])) : named;
   }
 
   logOf(target: string, id: string): string {
@@ -77,26 +84,32 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async #prepare({ id, change, log, copy }: TaskRun): Promise<Outcome<readonly Ready[]>> {
-    const steps = programStepsOf(change);
-    if (steps.length === 0) return ok([]);
+    if (programStepsOf(change).length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
-    const { target, launch } = change.plan;
-    const state = stateOf(change.plan);
+    const plan = await withDynamicUsers(this.#deps, change.plan);
+    if (!plan.ok) return plan;
+    const steps = programStepsOf({ ...change, plan: plan.value });
+    const { target, launch, transition } = plan.value;
+    const state = stateOf(plan.value);
     const runs = chooseUser(launch, state, []);
+    const opened = launch.manager && (await openManager(launch.manager, options));
+    if (opened?.ok === false) return opened;
+    const manager = opened?.value.run === undefined ? null : opened.value;
     const group = groupOf(machine, id);
-    if (group === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
+    const place = manager && launch.manager ? { manager: launch.manager } : group === null ? null : { group };
+    if (place === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
     const secrets = await gatherSecrets(launch.secrets, options);
     if (!secrets.ok) return secrets;
     const release = await this.#deps.installed(change.release);
     if (!release.ok) return release;
-    const sandbox = await this.#deps.sandbox();
+    const sandbox = manager ? ok(null) : await this.#deps.sandbox();
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     // Only the sandbox keeps it from a database server.
-    if (!sandbox.ok && change.plan.transition?.releaseCommand === true) return sandbox;
+    if (!sandbox.ok && transition?.releaseCommand === true) return sandbox;
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');
     for (const made of [temporary, dirname(log)]) await makeDirectory(made);
-    await placePrivate(join(directory, id, 'run.json'), JSON.stringify({ group, log }));
+    await placePrivate(join(directory, id, 'run.json'), JSON.stringify({ ...place, log }));
     const remembered = await rememberSecrets(options, target, id, secrets.value);
     if (!remembered.ok) return remembered;
     await placeSecrets(files, secrets.value);
@@ -104,9 +117,19 @@ export class MigrationPrograms implements MigrationTasks {
     if (runs !== null) for (const given of [files.directory, temporary]) await giveTo(given, runs);
     await letPass(dirname(files.directory));
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
-    const asked = { release: change.release, launch, state, activation: { activation: id }, copy };
-    const writable = await prepareView(asked, runs, options);
-    if (!writable.ok) return writable;
+    const confined = { bubblewrap: sandbox.ok ? sandbox.value : null, temporary };
+    // Bubblewrap fails if a socket has gone by its start. Only a rehearsal can fail at no cost.
+    const unreachable = { hidden: this.#deps.hidden(), sockets: copy === undefined ? [] : await listeningPaths() };
+    const logLimits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
+    const shared = {
+      requestId: id,
+      target,
+      release: change.release,
+      state,
+      start: 'overlapping',
+      log,
+      logLimits,
+    } as const;
     const ready: Ready[] = [];
     for (const step of steps) {
       const isExposed = !sandbox.ok && copy !== undefined;
@@ -116,41 +139,36 @@ export class MigrationPrograms implements MigrationTasks {
       const context = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
       const filled = launchWords(context);
       if (!filled.ok) return filled;
-      const sealed = await checkSealed(context, filled.value, release.value, digests);
+      // The engine runs an image by the id that was checked when it was loaded.
+      const sealed = manager?.images ? ok(null) : await checkSealed(context, filled.value, release.value, digests);
       const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
-      const running = await executed({ ...filled.value, environment });
-      if (!running.ok) return running;
-      const { words } = running.value;
-      const view = {
-        temporary,
-        activationDirectory: files.directory,
-        release: artifactFile('', ''),
-        writable: writable.value,
-        cwd: words.cwd,
-        state: { source: copy ?? state.root, root: state.root },
-        interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
-        hidden: this.#deps.hidden(),
-        // Bubblewrap fails if one has gone by its start. Only a rehearsal can fail at no cost.
-        sockets: copy === undefined ? [] : await listeningPaths(),
-      };
-      ready.push({
-        ...step,
-        words,
-        around: [...(sandbox.ok ? migrationSandbox(sandbox.value, view) : []), ...userWords(runs)],
-      });
+      const command = { ...filled.value, environment };
+      const request = { ...shared, launch: step.launch, activation: context.activation, command };
+      const task = { request, files, runs, copy: copy ?? null, ...unreachable };
+      const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));
+      if (!prepared.ok) return prepared;
+      ready.push({ ...step, place, run: prepared.value });
     }
     if (!sandbox.ok)
       say(log, `not confined: it can reach the network and all that its user can. ${sandbox.refusal.reason}`);
     return ok(ready);
   }
 
+  async #underManager({ copy, hidden, sockets, ...task }: Task, manager: ProcessManager): Promise<Outcome<RunTask>> {
+    // Loads an image now, so that the service does not wait for that while it is stopped.
+    const loaded = await manager.images?.program(task.request);
+    if (loaded?.ok === false) return loaded;
+    const isolation = { copy, network: false, hidden: [...SOCKETS, ...hidden, ...sockets] };
+    return ok((signal) => runUnderManager(manager, { ...task, role: 'task', isolation }, this.#deps.options, signal));
+  }
+
   async #run(run: TaskRun, steps: readonly Ready[], signal: AbortSignal): Promise<TasksEnd> {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
-      const left = await this.#kill(groupOf(this.#deps.machine, run.id));
+      const left = await this.#kill(run.id, step.place);
       await this.#closeOutput(run.id);
       if (fault === null && left === null) continue;
       const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
@@ -185,10 +203,10 @@ export class MigrationPrograms implements MigrationTasks {
     const { options, machine, directory } = this.#deps;
     const noted = readOwnIfThere(join(directory, id, 'run.json'));
     if (noted !== null) {
-      const { group, log } = JSON.parse(noted) as { readonly group: string; readonly log: string };
-      const left = await this.#kill(group);
+      const { log, ...place } = JSON.parse(noted) as TaskPlace & { readonly log: string };
+      const left = await this.#kill(id, place);
       if (left !== null) return left;
-      clearGroups(id, machine, group, options.fleet);
+      if ('group' in place) clearGroups(id, machine, place.group, options.fleet);
       await this.#closeOutput(id);
       await scrubLogs(log, await this.#redactors().known(id));
       await this.#redactors().forget(id);
@@ -203,44 +221,34 @@ export class MigrationPrograms implements MigrationTasks {
     for (const id of await namesIn(this.#deps.directory)) await this.end(id);
   }
 
-  /** Answers how it failed. */
-  async #step({ id, log }: TaskRun, step: Ready, signal: AbortSignal): Promise<string | null> {
-    const { options, machine } = this.#deps;
-    const { launch, words, timeoutMs } = step;
-    const limited = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
-    if (!limited.ok) return `did not start: ${limited.refusal.reason}`;
-    const { groups } = limited.value;
-    const wrapper = [...limited.value.wrapper, ...step.around];
-    const files = processFiles(options.roots.runtime, id);
-    using output = await openOutput(files, log, options);
-    const child = await giveBirth({ words, files, stdio: output.stdio, groups, wrapper, aliveAt: ALIVE_DESCRIPTOR });
-    if (!child.ok) return `did not start: ${child.refusal.reason}`;
-    const { promise, resolve } = Promise.withResolvers<string | null>();
-    const withdrawn = (): void => resolve('was withdrawn');
-    const logs = new LogKeeper(options.timers);
+  /** Returns how the step failed; `null` if it succeeded. */
+  async #step({ log }: TaskRun, { launch, timeoutMs, run }: Ready, signal: AbortSignal): Promise<string | null> {
+    const { timers } = this.#deps.options;
+    const logs = new LogKeeper(timers);
     const limits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
     logs.keep(log, limits);
-    child.value.ref();
-    child.value.once('exit', (code, name) =>
-      resolve(code === 0 ? null : `ended with ${code === null ? name : `exit code ${code}`}`),
-    );
-    const late = `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
-    const cancel = options.timers.after(timeoutMs, () => resolve(late));
-    signal.addEventListener('abort', withdrawn);
-    if (signal.aborted) withdrawn();
-    return promise.finally(() => {
+    const overdue = new AbortController();
+    const cancel = timers.after(timeoutMs, () => overdue.abort());
+    const ended = await run(AbortSignal.any([signal, overdue.signal])).finally(() => {
       cancel();
-      signal.removeEventListener('abort', withdrawn);
       logs.finish(log, limits);
     });
+    if (!ended.ok) return `did not start: ${ended.refusal.reason}`;
+    const exit = ended.value;
+    if (exit === null) {
+      return signal.aborted ? 'was withdrawn' : `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
+    }
+    return exit.code === 0 ? null : `ended with ${exit.code === null ? exit.signal : `exit code ${exit.code}`}`;
   }
 
-  async #kill(group: string | null): Promise<string | null> {
+  /** Ends every process of the run. Returns why it cannot. */
+  async #kill(id: string, place: TaskPlace): Promise<string | null> {
+    if ('manager' in place) return endUnderManager(id, place.manager, this.#deps, KILL_MS);
     const { options, machine } = this.#deps;
     const unified = machine.hierarchies.find(({ name }) => name === 'unified');
-    if (unified === undefined || group === null) return 'the control group hierarchy is not mounted any more';
+    if (unified === undefined) return 'the control group hierarchy is not mounted any more';
     const context = { from: machine.from, timers: options.timers, killMs: KILL_MS };
-    const stopped = await stopGroup(join(unified.mount, group), 0, context);
+    const stopped = await stopGroup(join(unified.mount, place.group), 0, context);
     return stopped.kind === 'unknown' ? stopped.because : null;
   }
 

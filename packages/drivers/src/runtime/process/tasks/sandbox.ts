@@ -27,7 +27,7 @@ type Mount = readonly [path: string, words: readonly string[]];
 
 const TEMPORARY = ['/tmp', '/var/tmp'];
 /** Where servers keep their sockets. MySQL on Fedora and its relatives has it beside its data. */
-const SOCKETS = ['/run', '/var/lib/mysql'];
+export const SOCKETS = ['/run', '/var/lib/mysql'];
 
 /** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
 export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {

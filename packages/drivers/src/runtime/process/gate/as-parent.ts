@@ -1,0 +1,40 @@
+import { spawn } from 'node:child_process';
+import { closeSync, constants, openSync } from 'node:fs';
+import { constants as system } from 'node:os';
+import { isatty } from 'node:tty';
+import type { GateOrders } from './orders.ts';
+
+/** As a shell ends when it cannot execute a program. */
+const NOT_EXECUTABLE = 126;
+
+/** Makes fifos or a terminal the standard streams. A terminal also becomes the controlling one of this session. */
+export function takeStreams(paths: readonly [string, string, string]): void {
+  // Fails if the daemon has gone, where the opens below would wait for ever.
+  const probe = openSync(paths[1], constants.O_WRONLY | constants.O_NONBLOCK);
+  // The daemon may have ended the input already, and a fifo opens for reading only while it has a writer.
+  const writer = openSync(paths[0], constants.O_RDWR);
+  for (const [descriptor, path] of paths.entries()) {
+    closeSync(descriptor);
+    const mode = descriptor === 0 ? constants.O_RDONLY : constants.O_WRONLY;
+    const flags = isatty(writer) ? constants.O_RDWR : mode;
+    if (openSync(path, flags) !== descriptor) throw new Error(`${path} did not become descriptor ${descriptor}`);
+  }
+  for (const descriptor of [probe, writer]) closeSync(descriptor);
+}
+
+/**
+ * Runs an operator's command as a child, and exits as it does. The first process of a container gets only the signals
+ * that it catches, so Ctrl-C would not end the command in that place.
+ */
+export function runAsParent(program: string, { argv: [argv0, ...args], environment }: GateOrders): void {
+  // These are sent to the whole process group, so the command gets them itself.
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGUSR1'] as const) process.on(name, () => {});
+  const child = spawn(program, args, { argv0, env: { ...environment }, stdio: 'inherit' });
+  // An interactive shell has left the group.
+  process.on('SIGHUP', () => child.kill('SIGHUP'));
+  child.on('error', ({ message }) => {
+    console.error(`idunn: ${message}`);
+    process.exit(NOT_EXECUTABLE);
+  });
+  child.on('exit', (code, signal) => process.exit(signal === null ? code : 128 + system.signals[signal]));
+}

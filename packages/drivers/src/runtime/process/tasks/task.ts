@@ -1,0 +1,26 @@
+import type { Exit } from '@idunn/authority';
+import type { Outcome } from '@idunn/kernel';
+import type { ManagerContract, StateContract } from '@idunn/release';
+import type { RunsAs } from '../../../system/user/words.ts';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import type { ProcessFiles } from '../process-files.ts';
+
+/** A program of a release that runs to its end outside any activation, and without a network. */
+export interface Task {
+  /** Its `activation` holds the id of the run. */
+  readonly request: StartRequest & { readonly state: StateContract };
+  readonly files: ProcessFiles;
+  readonly runs: RunsAs | null;
+  /** A copy of the state, which the program sees in its place. */
+  readonly copy: string | null;
+  /** Idunn's own directories, all states, and the files of secrets. */
+  readonly hidden: readonly string[];
+  /** Paths on which servers listen. */
+  readonly sockets: readonly string[];
+}
+
+/** Runs a prepared task. After an abort it resolves with `null`, and the caller ends the task's processes. */
+export type RunTask = (signal: AbortSignal) => Promise<Outcome<Exit | null>>;
+
+/** Written before a run starts, so that a later daemon finds its processes (I6). */
+export type TaskPlace = { readonly group: string } | { readonly manager: ManagerContract };

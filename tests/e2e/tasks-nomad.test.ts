@@ -1,0 +1,19 @@
+import { mkdir } from 'node:fs/promises';
+import { test } from 'node:test';
+import { PACKAGED, runManagedTasks, SOURCE } from './lib/managed-tasks.ts';
+import { api, asOperator, NO_NOMAD, NOMAD_SERVER, NOMAD_TABLE, startNomad } from './lib/nomad.ts';
+import { bootServer, NO_SERVER } from './lib/server.ts';
+
+test('migrations, exec, jobs and companions run under Nomad', { skip: NO_SERVER || NO_NOMAD }, async (t) => {
+  const server = await bootServer(t, NOMAD_SERVER);
+  await mkdir(server.path(SOURCE), { recursive: true });
+  await startNomad(server);
+  await runManagedTasks(t, server, {
+    ...PACKAGED,
+    fleet: NOMAD_TABLE,
+    workload: 'driver = "nomad"\nuser = "keeper"',
+    // raw_exec confines nothing, so a migration runs in Idunn's sandbox.
+    confinement: /0::.*idunn/,
+    held: async () => (JSON.parse(await asOperator(server, api('jobs'))) as { ID: string }[]).map(({ ID }) => ID),
+  });
+});
