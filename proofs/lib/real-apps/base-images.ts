@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { realpathSync } from 'node:fs';
+import { globSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ImageOptions } from '../../../tests/e2e/lib/podman.ts';
 
@@ -27,6 +27,32 @@ export function nodeImage(): ImageOptions {
         `PATH=${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`,
         `npm_config_registry=${said('npm', 'config', 'get', 'registry')}`,
         ...(authorities === undefined ? [] : ['NODE_EXTRA_CA_CERTS=/etc/authorities.pem']),
+      ],
+    },
+  };
+}
+
+/** The system's Python, with a pip. It trusts what this machine does. */
+export function pythonImage(): ImageOptions {
+  const library = said('/usr/bin/python3', '-c', 'import sysconfig; print(sysconfig.get_path("stdlib"))');
+  const pip = said('python3', '-c', 'import pip; print(pip.__path__[0])');
+  const index = process.env['PIP_INDEX_URL'];
+  return {
+    programs: [...tools('python3', 'mkdir'), ...globSync(`${library}/lib-dynload/*.so`)],
+    copies: {
+      [library]: library,
+      '/usr/share/zoneinfo': '/usr/share/zoneinfo',
+      '/opt/tools/pip': pip,
+      '/etc/authorities.pem': '/etc/ssl/certs/ca-certificates.crt',
+    },
+    files: { ...ACCOUNTS, '/usr/local/bin/pip': '#!/bin/sh\nPYTHONPATH=/opt/tools exec python3 -m pip "$@"\n' },
+    homes: { '/root': 0, '/tmp': 0 },
+    config: {
+      Env: [
+        'PATH=/usr/local/bin:/usr/bin:/bin',
+        'PIP_BREAK_SYSTEM_PACKAGES=1',
+        'PIP_CERT=/etc/authorities.pem',
+        ...(index === undefined ? [] : [`PIP_INDEX_URL=${index}`]),
       ],
     },
   };

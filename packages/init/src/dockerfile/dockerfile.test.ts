@@ -175,12 +175,42 @@ test('a SQLite file of an image is kept by its variable or its directory, or is 
   assert.partialDeepStrictEqual(proposed(inDirectory).stores, [{ mount: '/data' }, { mount: '/app/var' }]);
   assert.doesNotMatch(doubtsOf(inDirectory), /is lost/);
   assert.match(doubtsOf({ ...inDirectory, 'var/code.py': '' }), /var.db.sqlite3 lies among/);
-  assert.match(doubtsOf(django(sqliteAt("BASE_DIR / 'db.sqlite3'"))), /db.sqlite3 lies among.*migrate.* does not run/);
+  assert.match(doubtsOf(django(sqliteAt("BASE_DIR / 'db.sqlite3'"))), /db.sqlite3 lies among/);
 });
 
-test('what an image does not get of a Procfile, and a database server, are doubts', () => {
-  const files = { ...IMAGE, Procfile: 'web: a\nrelease: b\nworker: c', 'package.json': '{"dependencies":{"pg":"8"}}' };
-  assert.match(doubtsOf(files), /PostgreSQL server.*b does not run.*worker: c.*does not run/);
+test('an image gets the release command of its framework, unless it migrates by itself', () => {
+  const withCommand = (command: string): Proposal =>
+    proposed({ ...django(sqliteAt("os.environ['DB_FILE']")), Dockerfile: `FROM python\nCMD ${command}` });
+  const migrate = ['python3', 'manage.py', 'migrate', '--noinput'];
+  const plain = withCommand('gunicorn shop.wsgi');
+  assert.match(recipeText(plain, ''), /\[release_command\]\nargs = \["python3", "manage.py", "migrate", "--noinput"\]/);
+  assert.deepEqual(withCommand('uv run gunicorn shop.wsgi').releaseCommand?.args, ['uv', 'run', ...migrate]);
+  const own = withCommand('python manage.py migrate && gunicorn shop.wsgi');
+  assert.deepEqual([own.releaseCommand, own.migrations], [undefined, 'own']);
+});
+
+test('a tool that the Dockerfile may have pruned is a doubt, and the state is backed up', () => {
+  const prisma = (install: string): Proposal =>
+    proposed({
+      Dockerfile: `FROM node\nRUN ${install}\nCMD node server.js`,
+      'package.json': '{"devDependencies":{"prisma":"6"}}',
+      'prisma/schema.prisma': 'datasource db {\n  provider = "sqlite"\n  url = env("DATABASE_URL")\n}',
+      'prisma/migrations/1/migration.sql': '',
+    });
+  assert.deepEqual(prisma('npm ci').releaseCommand?.args.slice(-2), ['migrate', 'deploy']);
+  const pruned = prisma('npm ci --omit=dev');
+  assert.deepEqual([pruned.releaseCommand, pruned.migrations], [undefined, 'own']);
+  assert.match(said(pruned), /migrate deploy does not run: after --omit=dev/);
+});
+
+test('an image gets the entries of a Procfile, and a database server is a doubt', () => {
+  const Procfile = 'web: a\nrelease: b --now\nworker: c $QUEUE';
+  const files = { ...IMAGE, Procfile, 'package.json': '{"dependencies":{"pg":"8"}}' };
+  assert.match(doubtsOf(files), /PostgreSQL server/);
+  assert.partialDeepStrictEqual(proposed(files), {
+    releaseCommand: { args: ['b', '--now'] },
+    processes: [{ id: 'worker', args: ['sh', '-c', 'c $QUEUE'] }],
+  });
 });
 
 test('a compose file for development gives its port and volumes, but no command and no variables', () => {

@@ -4,14 +4,15 @@ import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
+import { serverDoubt, serverSigns } from '../guess/state-signs.ts';
 import { withWrittenDirectories } from '../guess/written-directories.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
 import { describe } from './described.ts';
 import { type Findings, findDockerfile, namesOf } from './find.ts';
-import { leftOut } from './left-out.ts';
 import { healthOf, portOf } from './port.ts';
+import { tasksOf } from './tasks.ts';
 import { variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
 
@@ -108,6 +109,7 @@ function proposeImage(
     { what: `it is built from ${dockerfile.path}`, because: `${chosen}; --builder stack builds without it` },
     { what: `it is started by ${start.value}`, because: start.where ?? '' },
   ];
+  const tasks = tasksOf(facts, known, start.value, stores.length > 0);
   const parts = [port, health, databases, volumes, variables];
   return {
     kind: 'dockerfile',
@@ -128,18 +130,20 @@ function proposeImage(
     args: words.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value))),
     several: null,
     brought: null,
-    processes: [],
+    ...tasks,
     health: health.value,
     stores,
     schema: `${target}/1`,
     capabilities: [],
     ...variables.value,
     singleProcess: false,
-    guesses: [...guesses, ...parts.flatMap((part) => part.guesses)],
+    guesses: [...guesses, ...parts.flatMap((part) => part.guesses), ...tasks.guesses],
     doubts: [
       ...parts.flatMap((part) => part.doubts),
       ...stateDoubts(stores.length, wishes),
-      ...leftOut(facts, known),
+      ...settings.doubts,
+      ...(settings.knowsState ? [] : serverSigns(facts).map(serverDoubt)),
+      ...tasks.doubts,
       ...found.doubts,
     ],
   };

@@ -9,7 +9,7 @@ const PACKAGES = ['knex', 'prisma', '@prisma/client', 'drizzle-orm', 'sequelize'
 /** A framework that changes its database with the code, where nobody will think of the state's schema name. */
 export function guessMigrations(
   facts: Facts,
-  { service, artifacts }: ProposedLaunch,
+  { service, artifacts }: Pick<ProposedLaunch, 'service' | 'artifacts'>,
 ): (Guess & Required<Pick<Proposal, 'migrations'>>) | null {
   const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
   const used = PACKAGES.find((name) => name in dependencies || name in devDependencies);

@@ -24,6 +24,7 @@ function commandOf(facts: Facts, command: string): Started {
 export function guessProcesses(
   facts: Facts,
   service: Started,
+  startOf = (command: string): Started => commandOf(facts, command),
 ): Pick<Proposal, 'processes' | 'guesses' | 'doubts'> & { readonly commands: readonly Started[] } {
   const processes: ProposedProcess[] = [];
   const commands: Started[] = [];
@@ -36,7 +37,7 @@ export function guessProcesses(
       .toLowerCase()
       .replaceAll('_', '-')
       .replace(/^main$/, 'main-process');
-    const started = commandOf(facts, command);
+    const started = startOf(command);
     // The person chose this entry as the service.
     if (isDeepStrictEqual([started.service, started.args], [service.service, service.args])) continue;
     if (ON_DEMAND.test(name)) {
@@ -82,9 +83,11 @@ export function guessReleaseCommand(
   if (facts.runsAsRoot === true) {
     return not('and a release command never runs as root', 'Run idunn setup, and then idunn init again.');
   }
+  // The arguments of an image's task are its whole command.
+  const command = program.artifact === '' ? args : [said(program), ...args];
   return {
     releaseCommand: { program, args: args.map(wordFrom) },
-    guesses: [{ what: `in every deployment, first on a copy, ${[said(program), ...args].join(' ')}`, because }],
+    guesses: [{ what: `in every deployment, first on a copy, ${command.join(' ')}`, because }],
     doubts: [],
   };
 }
