@@ -5,13 +5,14 @@ import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
-import { localPackages, type Plan, plannedSecrets } from '@idunn/release';
+import { localPackages, type Plan, plannedSecrets, type ReleasePort } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
 import { receiveSecrets } from './secrets.ts';
 import { deployKeysIn, frozenSource } from './source.ts';
+import { createTransfers } from './transfers.ts';
 
 interface Standing {
   readonly enrolment: AgentEnrolment;
@@ -29,6 +30,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'exec.start',
   'restore.replace',
   'migration.run',
+  'transfers.upload',
+  'transfers.download',
 ]);
 
 /** Leaves out a line that repeats the one before it. */
@@ -60,6 +63,9 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     if (purpose === 'service-signer' && !name.includes('~')) await keyring.signer(name);
   }
   const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
+  const source = frozenSource(home, machine, secrets);
+  const installed: ReleasePort['installed'] = (release) => host.release.installed(release);
+  const transfers = createTransfers(home, { machine, key: key.signingKey, git: source, installed });
   const options: HostOptions = {
     fleet,
     machine,
@@ -77,7 +83,9 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     release: {
       buildsOnly: true,
       fleet: noFleet,
-      source: frozenSource(home, machine, secrets),
+      source,
+      builds: transfers.builds,
+      served: transfers.served,
       packages: localPackages({ fleet: noFleet, directories, clock }, async (repository, access, signal) => {
         const { openRegistry } = await import('@idunn/drivers/registry');
         const settings = config.read().granted.registry;
@@ -130,6 +138,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const ports: AgentPorts = {
     ...(drivers.linux === undefined ? everywhere : { ...served, backups, secrets: received.port }),
     release: { ...host.release, accepts },
+    transfers: transfers.port,
     host: {
       async look(asked) {
         const facts = await authorized.look(asked);

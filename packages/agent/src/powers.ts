@@ -1,6 +1,13 @@
-import { type AgentPower, type LaunchContract, type Plan, plannedSecrets, withCommandSecrets } from '@idunn/release';
+import {
+  type AgentPower,
+  type LaunchContract,
+  type Plan,
+  PUSHED_ORIGIN,
+  plannedSecrets,
+  withCommandSecrets,
+} from '@idunn/release';
 
-type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts'>> & {
+type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts' | 'source' | 'prebuilt'>> & {
   readonly launch?: LaunchContract | undefined;
 };
 
@@ -21,6 +28,8 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
     ({ runners = {} }) => Object.values(runners).some(({ kind }) => /^(?:container|dockerfile)$/.test(kind)),
   ],
   ['contracts', ({ contracts }) => contracts !== undefined],
+  ['uploads', ({ source }) => source?.origin === PUSHED_ORIGIN],
+  ['uploads', ({ prebuilt }) => prebuilt?.artifacts.some(({ url }) => url === null) === true],
   ['compile', ({ launch }) => launch?.compiled !== undefined],
   // A migration begins with a backup, and a failed one ends with a restore.
   ['migrations', changesState],
@@ -47,6 +56,8 @@ const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
   // These only end what has begun, so they need no power.
   'backups.discard': null,
   'migration.revoke': null,
+  'transfers.upload': 'uploads',
+  'transfers.download': 'export',
 };
 
 export const powersOfPlan = (asked: Asked): AgentPower[] =>

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { createGitSource, readSecret, type SecretSources } from '@idunn/drivers';
+import { createGitSource, type GitSource, readSecret, type SecretSources } from '@idunn/drivers';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { FALLBACK_RECIPE, hostKeyOf, type SourcePort, stagesDirectory } from '@idunn/release';
 import type { AgentHome } from './home.ts';
@@ -10,7 +10,11 @@ const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;
  * Fetches exactly the frozen commit with this machine's own credentials, and stages it only if its recipe matches the
  * plan.
  */
-export function frozenSource(home: AgentHome, machine: string, secrets: SecretSources): SourcePort {
+export function frozenSource(
+  home: AgentHome,
+  machine: string,
+  secrets: SecretSources,
+): SourcePort & Pick<GitSource, 'push' | 'pushed'> {
   const { config, directories, system, clock } = home;
   const git = createGitSource({
     git: system.findProgram('git') ?? 'git',
@@ -18,6 +22,7 @@ export function frozenSource(home: AgentHome, machine: string, secrets: SecretSo
     cache: join(directories.cache, 'git'),
     stages: stagesDirectory(directories.cache),
     clock,
+    pushes: join(directories.state, 'pushes'),
     privateOrigins: {
       access(_target, origin) {
         const entry = config.read().granted.origins[origin];
@@ -51,6 +56,8 @@ export function frozenSource(home: AgentHome, machine: string, secrets: SecretSo
   }
 
   return {
+    push: git.push,
+    pushed: git.pushed,
     resolve: (request, signal) => git.resolve(request, signal),
     async stage(target, facts, stage, signal) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;

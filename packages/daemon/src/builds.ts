@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, type BuildShelf, keepUpload } from '@idunn/release';
+import { type Binding, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { DaemonContext } from './context.ts';
+import type { Drivers } from './drivers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { whyMachineRefuses } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
@@ -12,7 +13,7 @@ import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 /** The API handlers for builds: those sealed here, and those exported to or imported from other fleets. */
 export function buildParts(
   context: DaemonContext,
-  shelf: BuildShelf,
+  { builds: shelf, hosts }: Pick<Drivers, 'builds' | 'hosts'>,
 ): Pick<ApiParts, 'build' | 'exportBuild' | 'takeBuild' | 'keepUpload'> {
   const { store, directories } = context;
   const sealedHere = (build: Digest): Promise<RecordOf<'incarnation'> | null> =>
@@ -34,8 +35,10 @@ export function buildParts(
       if (dossier === null) return unknown(name);
       const elsewhere = whyMachineRefuses(context, dossier.plan, 'export');
       if (elsewhere !== null) return refused(elsewhere);
-      const { release } = dossier.record;
-      const exported = await shelf.export({ release, plan: dossier.plan }, join(directories.cache, 'exports'));
+      const [{ release }, { plan }] = [dossier.record, dossier];
+      const exported = await hosts.withFiles(plan, release, (root) =>
+        shelf.export({ release, plan, root }, join(directories.cache, 'exports')),
+      );
       if (!exported.ok) return exported;
       const { build, target, revision: commit } = release;
       return ok({ schema: 'idunn.exported-build/v1', build, target, commit, directory: exported.value });

@@ -239,7 +239,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     stage: async (target, route, members) =>
       traffic.routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
   };
-  const hosts: Hosts = createHosts(context, agents, { ...host, release, route: routes }, packages);
+  const hosts: Hosts = createHosts(context, agents, { ...host, release, route: routes }, { packages, source, builds });
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,

@@ -253,7 +253,7 @@ export function apiParts(
     createKey: (target) => createSigner(context, drivers.hosts, target),
     rotateKey: (target, requester) => rotateSigner(context, drivers.hosts, target, requester),
     ...authorizationParts(context, drivers.authorizations),
-    ...buildParts(context, drivers.builds),
+    ...buildParts(context, drivers),
     transferPackage: packageTransfers(context, drivers, engine.releases),
     ...releases,
     metrics: telemetry.text,

@@ -14,5 +14,6 @@ export type { CallSubject } from './ports/row.ts';
 export { type SealSecret, type SecretsPort, storedSecretsOf } from './ports/secret-calls.ts';
 export { type ServedPorts, type ServeOptions, servePorts } from './ports/serve-ports.ts';
 export { AgentRefused } from './ports/stubs.ts';
+export type { TransferPort, UploadKind } from './ports/transfer-calls.ts';
 export * from './ports/upkeep-port.ts';
 export { createResponder, type Responder, type ResponderOptions } from './responder.ts';

@@ -30,6 +30,7 @@ export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { Binding } from './binding/schema.ts';
 export { isStaticBinding } from './binding/static.ts';
+export { packArchive } from './carry/archive.ts';
 export type { ReleaseMover } from './carry/mover.ts';
 export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export {
@@ -40,6 +41,7 @@ export {
   type TakenBuild,
 } from './carry/shelf.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
+export { packExport, takeArrivedExport, withArrivedRelease } from './carry/transfer.ts';
 export { createCompiledCache } from './compiled/cache.ts';
 export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderFaults } from './configuration/fault.ts';
 export { createContractChecker } from './contracts/checker.ts';
@@ -119,7 +121,7 @@ export type * from './ports/release-port.ts';
 export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
-export { keepUpload, type UploadedArtifact } from './prebuilt/uploads.ts';
+export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
 export { resolveTime } from './schedule/due-time.ts';

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { realpathSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { promisify } from 'node:util';
 import { removeFleetGroups } from '@idunn/drivers';
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 import { freePorts } from '../../../scripts/lib/fleet-files.mjs';
@@ -21,7 +22,7 @@ createServer((_, answer) => answer.end('${word}')).listen(Number(process.argv[2]
 process.on('SIGTERM', () => process.exit(0));\n`;
 
 /** A running daemon, and the target `echo` bound to the machine `raven`, whose agent is attached and has no power. */
-export async function fleetWithAgent(t: TestContext, binding = '') {
+export async function fleetWithAgent(t: TestContext, binding = '', via = async (url: string) => url) {
   let endAgentFirst = async (): Promise<void> => undefined;
   t.after(() => endAgentFirst());
   const fleet = await makeFleet(t);
@@ -61,7 +62,7 @@ places = ${JSON.stringify(owner.places)}\n[programs]\nnode = "${NODE}"\n${owner.
   const { url, code } = JSON.parse(await said(0, 'machine', 'add', 'raven', '--json'));
   await said(0, 'machine', 'agent', folder);
   await grant();
-  execFileSync(NODE, [folder, 'join', url, '--code', code]);
+  await promisify(execFile)(NODE, [folder, 'join', await via(url), '--code', code]);
   const agent = spawn(NODE, [folder, 'run']);
   let log = '';
   for (const stream of [agent.stdout, agent.stderr]) stream.on('data', (text) => (log += text));

@@ -1,26 +1,36 @@
 import type { Host, LinuxRuntime, LocalHost } from '@idunn/host';
-import { refusal, refused } from '@idunn/kernel';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
-import type { PackageSource, ReleasePort } from '@idunn/release';
+import {
+  type AnyPlan,
+  type PackageSource,
+  type ReleasePort,
+  releaseDirectory,
+  type SealedRelease,
+} from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { retireSigners } from '../keys/retirement.ts';
 import type { Agents } from './agents.ts';
 import { remoteLogs } from './logs.ts';
+import { asRefused } from './refusals.ts';
+import { type Transfers, transfersTo, type UploadSources } from './transfers.ts';
 
 /** The machines of the fleet. */
 export interface Hosts {
   /** Always the same object for one machine. A name that no agent has means the daemon's own machine. */
   on(machine: string): Host;
   readonly local: LocalHost<LinuxRuntime>;
+  /** Passes `use` a directory with the files of a release. Those on another machine are copied here for that time. */
+  withFiles<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 }
 
 export function createHosts(
   context: DaemonContext,
   agents: Agents,
   local: Hosts['local'],
-  packages: PackageSource,
+  stores: UploadSources & { readonly packages: PackageSource },
 ): Hosts {
-  const { machine } = context;
+  const { machine, directories } = context;
   const made = new Map<RemotePorts, Host>();
   /** Inherits from the remote ports, because their optional members are getters that follow the agent's greeting. */
   const hostOver = (name: string, remote: RemotePorts): Host =>
@@ -28,15 +38,21 @@ export function createHosts(
       release: {
         value: releaseOn(
           local.release,
-          packages,
+          stores.packages,
           remote,
           async () => remote.keys && retireSigners(context, name, remote.keys),
+          transfersTo(context, stores, remote),
         ),
       },
       logs: { value: remoteLogs(remote, machine.ids) },
     });
   return {
     local,
+    withFiles(plan, release, use) {
+      const remote = agents.at(plan.machine);
+      if (remote === null) return use(releaseDirectory(directories.releases, release.release));
+      return transfersTo(context, stores, remote).download(plan, release, use).catch(asRefused);
+    },
     on(name) {
       const remote = agents.at(name);
       if (remote === null) return local;
@@ -53,15 +69,21 @@ const releaseOn = (
   { store }: PackageSource,
   { release }: RemotePorts,
   beforeCollect: () => Promise<void>,
+  transfers: Transfers,
 ): ReleasePort => ({
   ...own,
-  materialize: (...asked) => release.materialize(...asked),
+  async materialize(...asked) {
+    const sent = await transfers.upload(...asked);
+    return sent.ok ? release.materialize(...asked) : sent;
+  },
   installed: (digest) => release.installed(digest),
   check: async (digest, added, signal) =>
     (await release.check?.(digest, added, signal)) ??
     refused(refusal('agent-too-old', 'The agent of its machine is too old for that.')),
   async seal(plan, signal, progress) {
-    const sealed = await release.seal(plan, signal, progress);
+    const sent = await transfers.upload(plan, signal, progress);
+    const sealed = sent.ok ? await release.seal(plan, signal, progress) : sent;
+    if (sealed.ok) await transfers.forget(plan);
     if (sealed.ok && plan.package !== undefined) {
       await store.open(plan.package.digest);
       await store.usedElsewhere(plan.package.digest, sealed.value.release);

@@ -11,14 +11,13 @@ import {
   parsePackageName,
   pushPackage,
   REPOSITORY_FORM,
-  releaseDirectory,
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { whyMachineRefuses } from '../machines/refusals.ts';
+import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';
 import { builtLast } from '../verify/dossier.ts';
 
 export type PackageTransfers = ReturnType<typeof packageTransfers>;
@@ -26,7 +25,7 @@ export type PackageTransfers = ReturnType<typeof packageTransfers>;
 const invalid = (reason: string): Outcome<never> => refused(refusal('request-invalid', reason));
 
 /** Packs, pushes and pulls. None of them writes a record, so none admits anything. */
-export function packageTransfers(context: DaemonContext, { packages, release, source }: Drivers, builds: ReleasesApi) {
+export function packageTransfers(context: DaemonContext, { packages, hosts, source }: Drivers, builds: ReleasesApi) {
   const key = context.authority.signingKey;
 
   /** A release does not keep its recipe, so that is read from the commit again. */
@@ -52,16 +51,21 @@ export function packageTransfers(context: DaemonContext, { packages, release, so
     if (plan.package !== undefined) {
       const held = await packages.read(plan.package.digest);
       const isOther = held.ok && tenant !== undefined && tenant !== held.value.held.tenant;
-      return isOther ? invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`) : held;
+      if (isOther) return invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`);
+      if (!held.ok || hosts.on(plan.machine) === hosts.local) return held;
+      // The agent fetched the layers itself, so the daemon has only the documents.
+      const fetched = await packages.layers(plan.package.repository, held.value.held, signal, () => {});
+      return fetched.ok ? held : fetched;
     }
-    const sealed = await release.installed(last.release);
+    const sealed = await hosts.on(plan.machine).release.installed(last.release).catch(asRefused);
     if (!sealed.ok) return sealed;
     const recipe = await recipeOf(plan, signal);
     if (!recipe.ok) return recipe;
-    const root = releaseDirectory(context.directories.releases, last.release);
     const hasPlainTypes = context.fleet.last.fleet.registry?.plain_media_types ?? /^[^/]*gitlab/.test(repository);
-    const order = { plan, release: sealed.value, root, recipe: recipe.value, key, repository, tenant, hasPlainTypes };
-    const packed = await packRelease(packages.store, order, signal);
+    const order = { plan, release: sealed.value, recipe: recipe.value, key, repository, tenant, hasPlainTypes };
+    const packed = await hosts.withFiles(plan, sealed.value, (root) =>
+      packRelease(packages.store, { ...order, root }, signal),
+    );
     return packed.ok ? packages.read(packed.value) : packed;
   }
 

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
 import type { TargetFiles } from '@idunn/host';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -45,7 +44,6 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       for (const kind of ['freeze', 'hold'] as const) await removeTree(stopFile(directories.state, kind, target));
       drivers.subjects?.forget(target);
       await drivers.routeSettings?.forget(target);
-      await removeTree(join(directories.state, 'pushes', target));
       await context.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);

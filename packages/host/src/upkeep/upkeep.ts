@@ -73,6 +73,7 @@ export function createUpkeep(
       if (files.withDynamicUsers !== undefined) await linux?.workload.releaseUsers(target, files.withDynamicUsers);
       await removeTargetBuilds(options, drivers, target, files);
       await removeTree(grantFile(join(directories.state, 'migrations'), target));
+      await removeTree(join(directories.state, 'pushes', target));
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       const logs = [join(directories.logs, target), ...traffic.router.files.accessFiles(target)];
       for (const path of [...logs, ...caches]) await removeTree(path);

@@ -11,6 +11,7 @@ import type { CertificatePort, ExecPort, HostBackups, HostKeys, RouteSettingsPor
 import type { Outcome } from '@idunn/kernel';
 import type { ContractPort, HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { SecretsPort } from './secret-calls.ts';
+import type { TransferPort } from './transfer-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
 
 export interface AgentReleasePort
@@ -43,4 +44,5 @@ export interface AgentPorts {
   readonly keys?: HostKeys;
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
+  readonly transfers?: TransferPort;
 }

@@ -13,18 +13,20 @@ import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
 import { backups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
+import { type CarriedTransfers, transferRows } from './transfer-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
-  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec'>> {
+  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec' | 'transfers'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
   readonly route: CarriedRoute;
   readonly exec: CarriedExec;
+  readonly transfers: CarriedTransfers;
   readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */
@@ -59,6 +61,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   keys,
   upkeep,
   exec: execRows,
+  transfers: transferRows,
   agent,
 };
 
@@ -91,6 +94,7 @@ const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 /** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
 export const OPTIONAL_PORTS = [
   'exec',
+  'transfers',
   'jobs',
   'routeSettings',
   'certificates',

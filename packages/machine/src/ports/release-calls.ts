@@ -1,16 +1,9 @@
 import { digestSchema as digest, refusalSchema } from '@idunn/authority';
 import { type Digest, digestJson } from '@idunn/kernel';
-import {
-  type AnyPlan,
-  type HostPort,
-  isStaticPlan,
-  planDigest,
-  type SealedRelease,
-  sealedReleaseSchema,
-} from '@idunn/release';
+import { type HostPort, planDigest, type SealedRelease, sealedReleaseSchema } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
-import type { CallRows, CallSubject } from './row.ts';
+import { aboutPlan, type CallRows } from './row.ts';
 import { byName, count, done, evidence, list, name, nothing, object, outcome, plan, text } from './words.ts';
 
 /** Maximum number of releases that one collection deletes. The next collection continues. */
@@ -23,25 +16,21 @@ export interface CarriedRelease extends Omit<AgentReleasePort, 'collect'> {
   collect(keep: readonly Digest[], agreed: readonly Digest[]): Promise<void>;
 }
 
-const about = (asked: AnyPlan): CallSubject =>
-  isStaticPlan(asked)
-    ? { target: asked.target }
-    : { target: asked.target, plan: asked, launch: asked.launch, state: asked.state };
 const isWhole = (sealed: SealedRelease): boolean =>
   digestJson({ ...sealed, release: undefined, stepsMs: undefined }) === sealed.release;
 
 export const release: CallRows<CarriedRelease> = {
-  accepts: { args: z.tuple([plan]), answer: done('accepted'), about },
+  accepts: { args: z.tuple([plan]), answer: done('accepted'), about: aboutPlan },
   materialize: {
     args: z.tuple([plan]),
     answer: outcome(object({ stage: digest, fetchMs: z.number() })),
-    about,
+    about: aboutPlan,
     long: 'shared',
   },
   seal: {
     args: z.tuple([plan]),
     answer: outcome(sealedReleaseSchema.extend({ stepsMs: z.number() })),
-    about,
+    about: aboutPlan,
     fits: (sealed, [asked]) =>
       !sealed.ok ||
       (sealed.value.target === asked.target && sealed.value.plan === planDigest(asked) && isWhole(sealed.value)),

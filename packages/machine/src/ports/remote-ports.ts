@@ -20,6 +20,7 @@ import { createRelayOutlet } from './relay.ts';
 import type { SealSecret } from './secret-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
+import { remoteTransfers } from './transfer-calls.ts';
 
 export interface RemoteOptions {
   readonly machine: string;
@@ -205,7 +206,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     },
   };
   const streams = remoteStreams(agent, machine);
-  const streamed: Partial<AgentPorts> = { exec: remoteExec(stub('exec'), streams) };
+  const streamed: Partial<AgentPorts> = {
+    exec: remoteExec(stub('exec'), streams),
+    transfers: remoteTransfers(stub('transfers'), streams),
+  };
   for (const port of OPTIONAL_PORTS) {
     const calls = streamed[port] ?? stub(port);
     const get = () => (caller.greeting()?.reads.some((method) => method.startsWith(`${port}.`)) ? calls : undefined);

@@ -1,4 +1,12 @@
-import type { HealthContract, LaunchContract, Plan, RouteContract, StateContract } from '@idunn/release';
+import {
+  type AnyPlan,
+  type HealthContract,
+  isStaticPlan,
+  type LaunchContract,
+  type Plan,
+  type RouteContract,
+  type StateContract,
+} from '@idunn/release';
 import type { z } from 'zod';
 
 /** What a call is about. A lease call names only a state, and most channel calls only an activation. */
@@ -51,5 +59,10 @@ export type CallRows<Port> = {
     ? CallRow<Sent<Args>, Answer> & (undefined extends Port[Name] ? { readonly optional: true } : unknown)
     : never;
 };
+
+export const aboutPlan = (asked: AnyPlan): CallSubject =>
+  isStaticPlan(asked)
+    ? { target: asked.target }
+    : { target: asked.target, plan: asked, launch: asked.launch, state: asked.state };
 
 export const ofTarget = (target: string): CallSubject => ({ target });

@@ -83,7 +83,7 @@ export class ArchiveReader implements AsyncDisposable {
 
   async #next(): Promise<Uint8Array> {
     const next = await this.#chunks.next().catch((cause: unknown) => {
-      throw new BrokenArchive(cause instanceof Error ? cause.message : String(cause));
+      throw new BrokenArchive(cause instanceof Error ? cause.message : String(cause), { cause });
     });
     if (next.done === true) throw new BrokenArchive('it ends early');
     return next.value;

@@ -28,9 +28,9 @@ import { stagePaths } from '../source/stage-paths.ts';
 import { type BuildExport, openBuildExport, signBuildExport, statementOf } from './statement.ts';
 
 /** Written last: an export or a taken build is whole when it is there (F27). */
-const STATEMENT = 'export.json';
-const ARTIFACTS = 'artifacts.json';
-const BYTES = 'artifacts';
+export const STATEMENT = 'export.json';
+export const ARTIFACTS = 'artifacts.json';
+export const BYTES = 'artifacts';
 
 export interface TakenBuild {
   readonly build: Digest;
@@ -51,16 +51,18 @@ export interface CarriedBuilds {
 export interface BuildShelf extends CarriedBuilds {
   /**
    * Copies a sealed release of this fleet out as a directory `<build>` beneath `directory`, signed. An export that is
-   * there already is answered as it is.
+   * there already is answered as it is. `root` holds the release's files, if they are not in their usual place.
    */
   export(
-    from: { readonly release: SealedRelease; readonly plan: AnyPlan },
+    from: { readonly release: SealedRelease; readonly plan: AnyPlan; readonly root?: string },
     directory: string,
   ): Promise<Outcome<string>>;
   /** Takes a build in that one of `builders` (raw public keys in base64) exported. A repeat changes nothing. */
   take(directory: string, builders: readonly string[]): Promise<Outcome<TakenBuild>>;
   /** A build that was taken in; `null` when none of that digest was. */
   find(build: Digest): Promise<TakenBuild | null>;
+  /** Where a build that was taken in is kept; `null` if it is not. */
+  directoryOf(build: Digest): Promise<string | null>;
 }
 
 export interface BuildShelfOptions {
@@ -110,9 +112,8 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
   }
 
   return {
-    export: ({ release, plan }, beneath) =>
+    export: ({ release, plan, root = releaseDirectory(releases, release.release) }, beneath) =>
       published(beneath, release.build, async (draft) => {
-        const root = releaseDirectory(releases, release.release);
         const copied = await copyAll(root, join(draft, BYTES), release.artifacts);
         if (!copied.ok) return copied;
         const provenance = await readFile(join(root, PROVENANCE), 'utf8');
@@ -146,6 +147,8 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
       const statement = text === null ? null : statementOf(jsonOf(text));
       return statement === null ? null : takenOf(statement);
     },
+
+    directoryOf: async (build) => ((await exportedTarget(kept(build))) === null ? null : kept(build)),
 
     async place(build, stage, specs) {
       const source = (await ownRelease(releases, build)) ?? (await takenBuild(kept(build)));

@@ -7,7 +7,6 @@ const NO_REGION = 'Take [region] out of the binding, so that the target stays on
 const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
-const FROM_ORIGIN = 'Let the machine build the commit from an origin, or deploy an OCI package.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
 const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 'package', 'signer'];
@@ -34,11 +33,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     migration: MIGRATE_AT_START,
     'release-command': START_SCRIPT,
     offsite: OWN_MACHINE,
-    // Streams
-    prebuilt: FROM_ORIGIN,
-    push: FROM_ORIGIN,
-    builders: FROM_ORIGIN,
-    export: OWN_MACHINE,
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,

@@ -34,6 +34,8 @@ export const AGENT_POWERS = [
   'contracts',
   'keys',
   'exec',
+  'uploads',
+  'export',
   'route',
   'acme',
   'firewall',

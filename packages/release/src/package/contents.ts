@@ -43,7 +43,7 @@ export function excessOfFiles(artifacts: readonly SealedArtifact[]): Outcome<nev
 const isName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.byteLength(name) <= 255;
 
 /** The first path that is no plain name, comes twice, lies beneath a file or link, or links to the outside. */
-function unsafePathOf({ kind, files }: SealedArtifact): string | null {
+export function unsafePathOf({ kind, files }: SealedArtifact): string | null {
   if (kind === 'file') return files.length === 1 && files[0]?.path === '' && files[0].link === undefined ? null : '';
   const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link] as const])));
   const listed = new Set(files.map(({ path }) => path));

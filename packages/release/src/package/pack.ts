@@ -39,7 +39,7 @@ export async function packRelease(
   const signed = signBuildExport({ target: release.target, content, provenance: digestBytes(provenance) }, key);
   const statement = Buffer.from(canonicalJson(signed));
   const files = Buffer.from(canonicalJson(release.artifacts));
-  return store.inTurn(root, async () => {
+  return store.inTurn(release.release, async () => {
     const draft = await store.open({ draft: `draft-${release.release.slice(-64)}` });
     try {
       const artifacts: (OciDescriptor & { readonly file: string })[] = [];

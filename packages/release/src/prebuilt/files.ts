@@ -10,7 +10,7 @@ import { migrationRuns } from '../model/migration.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PrebuiltPort, PrebuiltRequest } from '../ports/prebuilt-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { sweepUploads, uploadedFile } from './uploads.ts';
+import { forgetUploads, sweepUploads, uploadedFile } from './uploads.ts';
 
 export interface PrebuiltOptions {
   readonly directories: Pick<Directories, 'cache' | 'releases'>;
@@ -66,10 +66,7 @@ export function createPrebuiltFiles({ directories, stages, clock, ca }: Prebuilt
       return refused(refusal('release-altered', `The release ${release} is not what was sealed: ${altered} differs.`));
     },
 
-    async forget({ target, prebuilt }) {
-      for (const { sha256 } of prebuilt?.artifacts ?? [])
-        await rm(uploadedFile(cache, target, sha256), { force: true });
-    },
+    forget: (plan) => forgetUploads(cache, plan),
 
     sweep: () => sweepUploads(cache, clock.wallMs()),
   };

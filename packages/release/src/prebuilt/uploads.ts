@@ -2,15 +2,16 @@ import { createHash } from 'node:crypto';
 import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { absentAsNull, syncPath } from '../adapters/files.ts';
+import { absentAsNull, removeTree, syncPath } from '../adapters/files.ts';
 import type { Binding } from '../binding/schema.ts';
 import { HOUR_MS } from '../configuration/fields.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { whyNotAdmitted } from '../plan/choices.ts';
 import { orDiskRefusal } from '../service/work.ts';
 
 /** An upload waits for its deployment, which may be queued behind a freeze. Sealing deletes it. */
 const KEPT_MS = 7 * 24 * HOUR_MS;
-/** What a death of the daemon left half written; one that is under way is written to far more often. */
+/** A partial upload that nobody has written to for this long was left by a crash. */
 const PARTIAL_KEPT_MS = HOUR_MS;
 /** Of one target, the newest are kept: so many files, and so many times its `max_bytes`. */
 const KEPT = { files: 64, times: 4 };
@@ -28,19 +29,33 @@ export interface UploadedArtifact {
 export interface ArtifactUpload {
   readonly binding: Binding;
   readonly content: AsyncIterable<Buffer>;
-  /** The sender's word for its size, for a refusal before it is sent; 0 if it does not know. */
+  /** The size that the sender announced, so that it can be refused early; 0 if unknown. */
   readonly announcedBytes: number;
 }
 
-/** Keeps an upload under its digest, durably: the deployment that names it survives the daemon (I6). */
+interface UploadDeps {
+  readonly cache: string;
+  readonly clock: Clock;
+  readonly ids: Ids;
+}
+
+/** Stores an upload, if the binding admits it. */
 export async function keepUpload(
-  { cache, clock, ids }: { readonly cache: string; readonly clock: Clock; readonly ids: Ids },
+  deps: UploadDeps,
   { binding, content, announcedBytes }: ArtifactUpload,
 ): Promise<Outcome<UploadedArtifact>> {
   const { target, prebuilt } = binding;
   const barred = whyNotAdmitted(binding, [{ url: null }]);
   if (barred !== null) return refused(barred);
-  const limitBytes = prebuilt?.max_bytes ?? 0;
+  return storeUpload(deps, { target, content, limitBytes: prebuilt?.max_bytes ?? 0 }, announcedBytes);
+}
+
+/** Stores an upload under its digest, durably, so that the deployment that names it survives a crash (I6). */
+export async function storeUpload(
+  { cache, clock, ids }: UploadDeps,
+  { target, content, limitBytes }: { target: string; content: AsyncIterable<Uint8Array>; limitBytes: number },
+  announcedBytes = 0,
+): Promise<Outcome<UploadedArtifact>> {
   const tooLarge = refusal('prebuilt-too-large', `The upload for ${target} is larger than ${limitBytes} bytes.`);
   if (announcedBytes > limitBytes) return refused(tooLarge);
   const directory = uploadsDirectory(cache, target);
@@ -69,6 +84,11 @@ export async function keepUpload(
   });
 }
 
+/** Deletes the uploads that a plan names. */
+export async function forgetUploads(cache: string, { target, prebuilt }: AnyPlan): Promise<void> {
+  for (const { sha256 } of prebuilt?.artifacts ?? []) await rm(uploadedFile(cache, target, sha256), { force: true });
+}
+
 /** Deletes the uploads of every target that no deployment came for. */
 export async function sweepUploads(cache: string, nowMs: number): Promise<void> {
   for (const target of (await readdir(uploadsDirectory(cache)).catch(absentAsNull)) ?? []) {
@@ -83,7 +103,7 @@ async function sweep(directory: string, nowMs: number, limitBytes: number): Prom
     const found = await lstat(path).catch(absentAsNull);
     if (found === null) continue;
     const isPartial = name.startsWith('.');
-    if (nowMs - found.mtimeMs > (isPartial ? PARTIAL_KEPT_MS : KEPT_MS)) await rm(path, { force: true });
+    if (nowMs - found.mtimeMs > (isPartial ? PARTIAL_KEPT_MS : KEPT_MS)) await removeTree(path);
     else if (!isPartial) whole.push({ path, size: found.size, mtimeMs: found.mtimeMs });
   }
   let bytes = 0;

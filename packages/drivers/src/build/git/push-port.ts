@@ -6,14 +6,25 @@ import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';
 import { PushedCache } from './pushed-cache.ts';
-import { acceptPush, knownCommits, type Push, type Pushed, pushedHead } from './pushes.ts';
+import {
+  acceptPush,
+  knownCommits,
+  type PackUse,
+  type PackWanted,
+  type Push,
+  type Pushed,
+  packCommit,
+  pushedHead,
+} from './pushes.ts';
 
 /** Accepts commits from a clone. The caller must check that the binding allows it. */
 export interface PushPort {
   /** The commits that a push may omit, together with all objects that they need. */
   pushed(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
   /** Stores a commit durably, or else keeps nothing of the pack. Errors from `pack` or the disk propagate. */
-  push(push: Push, pack: AsyncIterable<Buffer>, signal: AbortSignal): Promise<Outcome<'kept'>>;
+  push(push: Push, pack: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Outcome<'kept'>>;
+  /** Packs a pushed commit for another machine's `push`. */
+  packPushed(wanted: PackWanted, use: PackUse, signal: AbortSignal): Promise<Outcome<'kept'>>;
 }
 
 type Wanted = Pick<SourceRequest, 'target' | 'origin' | 'commit' | 'push'>;
@@ -51,6 +62,8 @@ export function createPushes(
   return {
     port: {
       pushed: (target, signal) => inTurn(target, signal, knownCommits),
+      packPushed: (wanted, use, signal) =>
+        inTurn(wanted.target, signal, async (pushed) => (await packCommit(pushed, wanted, use)) ?? notPushed(wanted)),
       async push(push, bytes, signal) {
         const store = storeOf(push.target);
         try {
@@ -78,7 +91,7 @@ export function createPushes(
   };
 }
 
-export function notPushed({ target, commit }: Wanted): Outcome<never> {
+export function notPushed({ target, commit }: Pick<Wanted, 'target' | 'commit'>): Outcome<never> {
   const what = commit === null ? 'No commit has' : `The commit ${commit} has not`;
   const ref = commit === null ? '' : ` --ref ${commit}`;
   const remedy = `Push it from a clone: idunn up ${target} --from DIRECTORY${ref}`;

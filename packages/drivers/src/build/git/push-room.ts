@@ -17,15 +17,15 @@ export class PushRoom {
   async lend<T>(
     { target, limitBytes }: Push,
     store: PushStore,
-    bytes: AsyncIterable<Buffer>,
-    keep: (bytes: AsyncIterable<Buffer>) => Promise<Outcome<T>>,
+    bytes: AsyncIterable<Uint8Array>,
+    keep: (bytes: AsyncIterable<Uint8Array>) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     const ofTarget = (): Arrival[] => [...this.#arrivals].filter((one) => one.target === target);
     const own = { target, ownBytes: 0, allBytes: ofTarget().reduce((sum, one) => sum + one.ownBytes, 0) };
     this.#arrivals.add(own);
     let keptBytes = 0;
     const full = new RangeError(`more than ${limitBytes} bytes`);
-    async function* bounded(): AsyncGenerator<Buffer> {
+    async function* bounded(): AsyncGenerator<Uint8Array> {
       for await (const chunk of bytes) {
         if (keptBytes + own.allBytes + chunk.length > limitBytes) throw full;
         own.ownBytes += chunk.length;

@@ -59,7 +59,7 @@ export class PushStore {
   }
 
   /** Writes a pack to disk and passes its name to `use`. The pack is kept only if the index names it afterwards. */
-  async withPack<T>(bytes: AsyncIterable<Buffer>, use: (pack: string) => Promise<T>): Promise<T> {
+  async withPack<T>(bytes: AsyncIterable<Uint8Array>, use: (pack: string) => Promise<T>): Promise<T> {
     const pack = `${randomUUID()}.pack`;
     const file = join(this.directory, pack);
     PushStore.#arriving.add(file);

@@ -44,6 +44,30 @@ export async function knownCommits({ cache, index }: Pushed): Promise<Outcome<re
   return ok([...new Set([...index.commits, ...(stdout.toString().match(/^[0-9a-f]+$/gm) ?? [])])]);
 }
 
+export interface PackWanted {
+  readonly target: string;
+  readonly commit: string;
+  /** The receiver's `knownCommits`. */
+  readonly known: readonly string[];
+}
+export type PackUse = (pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>;
+
+/** Passes `use` a pack of what the commit needs beyond the known ones. `null`: the commit was not pushed. */
+export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUse): Promise<Outcome<'kept'> | null> {
+  const own = await knownCommits(pushed);
+  if (!own.ok) return own;
+  if (own.value.length === 0) return null;
+  const { git, directory, signal } = pushed.cache.repository;
+  const words = ['pack-objects', '--quiet', '--revs', '--thin', '--stdout', '--delta-base-offset'];
+  // Git fails on an excluded commit that it does not have.
+  const input = [`${wanted.commit}\n`, ...wanted.known.filter((id) => own.value.includes(id)).map((id) => `^${id}\n`)];
+  let used: Outcome<'kept'> = withdrawn(PUSHED_ORIGIN);
+  const { stderr } = await git.stream({ directory, words, input, signal }, async (pack) => {
+    used = await use(pack);
+  });
+  return stderr.includes('bad object') ? null : used;
+}
+
 /** Stores a pack if it completes a commit that the binding allows. Everything in the pack is verified. */
 export async function acceptPush(pushed: Pushed, push: Push, pack: string): Promise<Outcome<'kept'>> {
   const { store, cache } = pushed;

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { GitSource } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
+import type { TransferPort } from '@idunn/machine';
+import {
+  createBuildShelf,
+  orDiskRefusal,
+  PUSHED_ORIGIN,
+  packArchive,
+  type ReleasePort,
+  releaseDirectory,
+  stagesDirectory,
+  storeUpload,
+  takeArrivedExport,
+  uploadedFile,
+} from '@idunn/release';
+import type { AgentHome } from './home.ts';
+
+interface TransferDeps {
+  readonly machine: string;
+  readonly key: SigningKey;
+  readonly git: Pick<GitSource, 'push' | 'pushed'>;
+  readonly installed: ReleasePort['installed'];
+}
+
+/**
+ * Keeps uploads where the daemon's machine keeps them, so a build finds them in the same way. The release service needs
+ * `builds` and `served`.
+ */
+export function createTransfers(
+  { directories, clock, ids }: AgentHome,
+  { machine, key, git, installed }: TransferDeps,
+) {
+  const { cache, releases } = directories;
+  const stages = stagesDirectory(cache);
+  const builds = createBuildShelf({ directory: join(cache, 'builds'), releases, stages, key, ids });
+  /** The daemon repeats this before each build, so it need not be durable. */
+  const served = new Map<string, Parameters<TransferPort['prepare']>[1]>();
+
+  async function here<T>(doing: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    const outcome = await orDiskRefusal(doing, work);
+    return outcome.ok ? outcome : refused({ ...outcome.refusal, reason: `On ${machine}: ${outcome.refusal.reason}` });
+  }
+
+  const keep = (...[plan, what, content, signal]: Parameters<TransferPort['upload']>): Promise<Outcome<unknown>> => {
+    const { target, source, prebuilt } = plan;
+    switch (what.kind) {
+      case 'commit':
+        // The daemon has applied push_max_bytes, and sends only commits that it keeps.
+        return git.push({ ...source, target, preview: false, limitBytes: Infinity }, content, signal);
+      case 'artifact':
+        return storeUpload({ cache, clock, ids }, { target, content, limitBytes: prebuilt?.maxBytes ?? 0 });
+      case 'build':
+        return takeArrivedExport(builds, { ...what, cache, ids, plan, archive: content });
+    }
+  };
+
+  const port: TransferPort = {
+    prepare: ({ target, source, prebuilt }, last) =>
+      here(`Reading the uploads of ${target}`, async () => {
+        served.set(target, last);
+        const commits =
+          source.origin === PUSHED_ORIGIN ? await git.pushed(target, new AbortController().signal) : ok([]);
+        if (!commits.ok) return commits;
+        const wanted = prebuilt?.artifacts.map(({ sha256 }) => sha256) ?? [];
+        const build = source.authorization?.build ?? null;
+        return ok({
+          commits: commits.value,
+          artifacts: wanted.filter((sha256) => existsSync(uploadedFile(cache, target, sha256))),
+          hasBuild: build !== null && (await builds.find(build)) !== null,
+        });
+      }),
+    async upload(...asked) {
+      const kept = await here(`Keeping the upload for ${asked[0].target}`, () => keep(...asked));
+      return kept.ok ? ok('kept') : kept;
+    },
+    download: (target, release) =>
+      here(`Reading a release of ${target}`, async () => {
+        const sealed = await installed(release);
+        if (!sealed.ok) return sealed;
+        if (sealed.value.target !== target) return refused(refusal('release-missing', `${target} has no ${release}.`));
+        return ok(packArchive(releaseDirectory(releases, release), sealed.value.artifacts));
+      }),
+  };
+  return { port, builds, served: async (target: string) => served.get(target) ?? null };
+}

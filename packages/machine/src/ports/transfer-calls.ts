@@ -1,0 +1,103 @@
+import { PassThrough, Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
+import { digestSchema as digest } from '@idunn/authority';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { AnyPlan } from '@idunn/release';
+import { z } from 'zod';
+import { aboutPlan, type CallRows, ofTarget } from './row.ts';
+import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
+import { done, list, name, object, outcome, plan, text } from './words.ts';
+
+type Bytes = AsyncIterable<Uint8Array>;
+
+/** What the bytes of an upload are: a Git pack, a prebuilt file, or the archive of another fleet's build. */
+const upload = z.union([
+  object({ kind: z.literal('commit') }),
+  object({ kind: z.literal('artifact') }),
+  object({ kind: z.literal('build'), statement: text, provenance: text, builders: list(text) }),
+]);
+export type UploadKind = z.infer<typeof upload>;
+
+/** What the machine has of a plan's inputs. If it has the plan's commit, that comes first. */
+const held = object({ commits: list(text), artifacts: list(digest), hasBuild: z.boolean() });
+export type Held = z.infer<typeof held>;
+
+/** Moves the inputs of a build to an agent's machine, and releases from it. */
+export interface TransferPort {
+  /** Call it before each build. The build may reuse the files of `served`, the target's last release. */
+  prepare(plan: AnyPlan, served: { readonly plan: AnyPlan; readonly release: Digest } | null): Promise<Outcome<Held>>;
+  /** Keeps all of the bytes or none, so it is safe to repeat. */
+  upload(plan: AnyPlan, what: UploadKind, bytes: Bytes, signal: AbortSignal): Promise<Outcome<'kept'>>;
+  /** The archive of a release's files. */
+  download(target: string, release: Digest): Promise<Outcome<Bytes>>;
+}
+
+/** `upload` and `download` answer the id of a stream. That of an upload takes the bytes, then gives the outcome. */
+export interface CarriedTransfers extends Pick<TransferPort, 'prepare'> {
+  upload(plan: AnyPlan, what: UploadKind): Promise<Outcome<string>>;
+  download(target: string, release: Digest): Promise<Outcome<string>>;
+}
+
+export const transferRows: CallRows<CarriedTransfers> = {
+  prepare: {
+    args: z.tuple([plan, object({ plan, release: digest }).nullable()]),
+    answer: outcome(held),
+    about: ({ target }) => ({ target }),
+  },
+  upload: { args: z.tuple([plan, upload]), answer: outcome(text), about: aboutPlan },
+  download: { args: z.tuple([name, digest]), answer: outcome(text), about: ofTarget },
+};
+
+/** The agent's end. */
+export const serveTransfers = (port: TransferPort, streams: ServedStreams): CarriedTransfers => ({
+  prepare: (...asked) => port.prepare(...asked),
+  async upload(asked, what) {
+    const [bytes, abort] = [new PassThrough(), new AbortController()];
+    const kept = port.upload(asked, what, bytes, abort.signal);
+    const stopped = Promise.allSettled([kept]).then(() => false);
+    async function* answer(): AsyncGenerator<Buffer> {
+      yield Buffer.from(JSON.stringify(await kept));
+    }
+    const id = streams.opener()({
+      source: answer(),
+      write(chunk) {
+        if (chunk === null) return bytes.end().writableEnded;
+        return Promise.race([stopped, new Promise<boolean>((taken) => bytes.write(chunk, (error) => taken(!error)))]);
+      },
+      close() {
+        abort.abort();
+        bytes.destroy();
+      },
+    });
+    return ok(id);
+  },
+  async download(target, release) {
+    const open = streams.opener();
+    const archive = await port.download(target, release);
+    return archive.ok ? ok(open(fromReadable(Readable.from(archive.value, { objectMode: false })))) : archive;
+  },
+});
+
+/** The daemon's end. A transfer throws `MachineSilent` if the connection is lost. */
+export const remoteTransfers = (calls: CarriedTransfers, streams: RemoteStreams): TransferPort => ({
+  prepare: (...asked) => calls.prepare(...asked),
+  async upload(asked, what, bytes, signal) {
+    const opened = await calls.upload(asked, what);
+    if (!opened.ok) return opened;
+    const write = streams.writer(opened.value);
+    try {
+      for await (const chunk of bytes) {
+        if (signal.aborted) return refused(refusal('work-aborted', `The upload for ${asked.target} was withdrawn.`));
+        if (!(await write(chunk))) break;
+      }
+      await write(null);
+      return done('kept').parse(await json(streams.read(opened.value)));
+    } finally {
+      streams.close(opened.value);
+    }
+  },
+  async download(target, release) {
+    const opened = await calls.download(target, release);
+    return opened.ok ? ok(streams.read(opened.value)) : opened;
+  },
+});
