@@ -282,7 +282,7 @@ async function engineOver(
   });
   const local: MachinePorts = {
     ...drivers.hosts.local,
-    workload: rehearsed.over(drivers.workload),
+    workload: rehearsed.over(drivers.hosts.local.workload),
     removal: createRemoval(context, drivers),
   };
   return createEngine(

@@ -8,12 +8,10 @@ import {
   createBootstrapCorrelator,
   createGitSource,
   createObserverLink,
-  type FindSandbox,
   findBubblewrap,
   findProgram,
   type GitSource,
   type ObserverDriver,
-  type ProcessDriver,
   type Reading,
   type RouteDispatch,
   type RouterDriver,
@@ -71,9 +69,6 @@ export interface Drivers {
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
-  /** The control group that is delegated to the fleet, if one is. */
-  readonly delegated: string | null;
-  readonly workload: ProcessDriver;
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
   /** The built-in router only. Operations on a single route go through `routes`. */
@@ -83,8 +78,6 @@ export interface Drivers {
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
-  /** Finds the sandbox that confines a rehearsal to its copy, or the reason why none is available. */
-  readonly rehearsalSandbox: FindSandbox;
 }
 
 /** Opens this machine's host, and creates the drivers of the fleet. Starts the router if none runs. */
@@ -196,8 +189,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, backup, traffic, mover, linux } = host.drivers;
-  const { delegated, rehearsalSandbox } = linux;
+  const { lease, backup, traffic, mover, linux } = host.drivers;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
   const local = host.release;
@@ -270,8 +262,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     packages,
-    delegated,
-    workload,
     lease,
     backup,
     router,
@@ -281,7 +271,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     link,
     bootstrap,
   };
-  return ok({ ...parts, rehearsalSandbox });
+  return ok(parts);
 }
 
 /** Paths that no runner's mount may expose (I11): the authority's files, every target's state, and secret files. */

@@ -2,6 +2,7 @@ import type { MachinePorts } from '@idunn/authority';
 import type { AttendantDriver, BackupDriver, ChannelDriver, LogReader, Separation, SqliteLease } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
+import type { Adoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
@@ -37,8 +38,11 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly attendant: Pick<AttendantDriver, 'status' | 'attended' | 'metrics' | 'link'>;
   /** The user of a running program; `null` if that is Idunn's own. */
   readonly runsAs: (activation: string) => Promise<Separation | null>;
+  readonly adoption: Adoption;
+  /** Whether a control group is delegated to Idunn. */
+  readonly hasControlGroups: boolean;
   readonly teardown: Teardown;
-  /** For features that exist only on the daemon's machine, such as adoption and regions. Others use `Host`. */
+  /** For the agent, and for regions. A house test keeps the rest of the daemon away from these. */
   readonly drivers: R & SharedDrivers;
   /** Ends what is left of a command of an earlier daemon. An agent ends its commands when it loses the daemon. */
   readonly clearExec: (run: string, activation: string) => Promise<void>;

@@ -11,6 +11,7 @@ import {
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
+import { createAdoption } from './adopt/adoption.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
 import type { LocalHost } from './host.ts';
@@ -83,6 +84,8 @@ export async function openHost<R extends Runtime>(
     doctor: createDoctor(attendant, linux),
     attendant,
     runsAs: async (activation) => (await linux?.workload.runsAs(activation)) ?? null,
+    adoption: createAdoption(options, backup, workload),
+    hasControlGroups: typeof linux?.delegated === 'string',
     teardown: {
       clearManagers: async () => (await linux?.workload.clearManagers(null)) ?? ok('removed'),
       removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),

@@ -1,9 +1,8 @@
-import { existsSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
-import { fileNameOf, outermost, packOriginals, startHelper, whyNoWayBack, withOriginals } from '@idunn/drivers';
-import { prepareBackupDirectory } from '@idunn/host';
+import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
@@ -44,6 +43,7 @@ export async function rehearseMove(
 ): Promise<Outcome<AdoptionRehearsal>> {
   const { context, drivers, rehearsed } = deps;
   const { target, stores } = request;
+  const { adoption } = drivers.hosts.local;
   const { clock, ids } = context.machine;
   const askedMs = clock.monotonicMs();
   const plan = await planOf(deps, request, signal);
@@ -51,7 +51,7 @@ export async function rehearseMove(
   const planMs = clock.monotonicMs() - askedMs;
   const { launch, state, health, rehearsal } = plan.value;
   for (const store of stores) {
-    const why = whyUnfit(plan.value, store) ?? (await whyNoWayBack(store));
+    const why = whyUnfit(plan.value, store) ?? (await adoption.whyNoWayBack(store));
     if (why !== null) return refused(why);
   }
   // A restore goes by the release that served last, if there is one.
@@ -63,31 +63,14 @@ export async function rehearseMove(
   const sealed = await drivers.release.seal(plan.value, signal, () => {});
   if (!sealed.ok) return sealed;
   const { release } = sealed.value;
-  const { scratch } = drivers.backup;
   const id = ids.fresh('adopt');
-  const begunMs = clock.monotonicMs();
-  return withOriginals<AdoptionRehearsal>(scratch, { id, stores, isLive: true }, signal, async (root) => {
-    const file = join(dirname(root), 'rehearsal.tar.gz');
-    const facts = factsOf(deps, plan.value, by, null);
-    const bytes = await packOriginals(root, { draft: `${file}.partial`, file, facts }, scratch.siteOf(id, signal));
-    if (!bytes.ok) return bytes;
-    const packedMs = clock.monotonicMs();
-    const checked = await drivers.backup.check({ id: `${id}-check`, file, state: restored ?? state }, signal);
-    if (!checked.ok) return checked;
-    const checkedMs = clock.monotonicMs();
-    // A restore first backs up what an earlier adoption has left in the state root.
-    const backups = stores.some(({ path }) => existsSync(join(state.root, path))) ? 2 : 1;
-    const dataMs = (packedMs - begunMs) * backups + checkedMs - packedMs;
-    await startHelper(dirname(root), scratch.siteOf(id, signal));
-    const helpedMs = clock.monotonicMs();
-    const measured = { bytes: bytes.value, dataMs, ownMs: PLANS * planMs + HELPERS * (helpedMs - checkedMs) };
-    if (rehearsal === null) return ok({ ...measured, startMs: null });
-    const asked = { requestId: id, target, release, launch, state: { ...state, root }, health, rehearsal };
-    const passed = await drivers.workload.rehearse(asked, signal);
-    if (!passed.ok) return passed;
-    rehearsed.add(target, release);
-    return ok({ ...measured, startMs: clock.monotonicMs() - helpedMs });
-  });
+  const start = rehearsal && { requestId: id, target, release, launch, state, health, rehearsal };
+  const facts = factsOf(deps, plan.value, by, null);
+  const measured = await adoption.rehearse({ id, stores, facts, state: restored ?? state, start }, signal);
+  if (!measured.ok) return measured;
+  if (start !== null) rehearsed.add(target, release);
+  const { bytes, dataMs, helperMs, startMs } = measured.value;
+  return ok({ bytes, dataMs, ownMs: PLANS * planMs + HELPERS * helperMs, startMs });
 }
 
 /** Writes the originals into the target's backup directory, where they stay as the state at the adoption. */
@@ -98,19 +81,12 @@ export async function packForRestore(
   signal: AbortSignal,
 ): Promise<Outcome<{ readonly file: string }>> {
   const { target, stores, unit } = request;
-  const { directories, fleet, machine } = deps.context;
+  const { fleet, machine } = deps.context;
   const plan = await planOf(deps, request, signal);
   if (!plan.ok) return plan;
   const facts = factsOf(deps, plan.value, by, `adopted from ${unit}`);
   const { location } = backupSettings(target, fleet.last.fleet.bindings.get(target)?.binding);
-  const file = join(await prepareBackupDirectory(directories, location), fileNameOf(facts));
-  const id = machine.ids.fresh('adopt');
-  const draft = join(dirname(file), `.${id}.partial`);
-  const { scratch } = deps.drivers.backup;
-  const packed = await withOriginals(scratch, { id, stores, isLive: false, draft }, signal, (root) =>
-    packOriginals(root, { draft, file, facts }, scratch.siteOf(id, signal)),
-  );
-  return packed.ok ? ok({ file }) : packed;
+  return deps.drivers.hosts.local.adoption.pack({ id: machine.ids.fresh('adopt'), stores, facts }, location, signal);
 }
 
 async function planOf(

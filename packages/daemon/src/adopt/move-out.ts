@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { outermost, returnStores } from '@idunn/drivers';
+import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
@@ -25,8 +25,7 @@ export async function returnState(
   }
   if (dryRun) return ok({ keptIn: [] });
   const owners = served?.launch.identity?.users.map(({ uid }) => uid) ?? [];
-  const site = drivers.backup.scratch.siteOf(id, signal);
-  const returned = await drivers.backup.inTurn(root, () => returnStores({ id, root, stores, owners }, site));
+  const returned = await drivers.hosts.local.adoption.giveBack({ id, root, stores, owners }, signal);
   return returned.ok ? ok({ keptIn: returned.value }) : returned;
 }
 

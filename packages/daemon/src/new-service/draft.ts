@@ -28,7 +28,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 export interface DraftDeps {
   readonly context: DaemonContext;
-  readonly drivers: Pick<Drivers, 'source' | 'delegated'>;
+  readonly drivers: Pick<Drivers, 'source' | 'hosts'>;
   /** Whether the records or the region know a target of this name. */
   readonly isKnown: (target: string) => Promise<boolean>;
   /** The digest of the binding that was added for the target, while nothing has been admitted under it. */
@@ -70,7 +70,7 @@ export async function draftService(
   }
   const machine = await readMachine((name) => context.machine.account.environment[name]);
   const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
-  const controlGroups = drivers.delegated !== null;
+  const controlGroups = drivers.hosts.local.hasControlGroups;
   const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
   const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
   const asked: Examination = { wishes, facts, committed, fleet, port, user: context.machine.user };

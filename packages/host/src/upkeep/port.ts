@@ -20,6 +20,7 @@ export interface ReleaseFindings {
   readonly socket?: string;
   readonly companions: readonly {
     readonly name: string;
+    /** Only for messages. */
     readonly pid: number;
     readonly observed: Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>;
   }[];

@@ -1,0 +1,63 @@
+import type { Repository, SourceFile } from './repository.ts';
+
+const DAEMON = 'packages/daemon/src/';
+const DRIVERS = 'packages/drivers/src/';
+
+/** The folders of the drivers that touch one machine. */
+const MACHINE = /^(?:runtime|state|traffic|system|build)\//;
+/** Those among them that serve the whole fleet. */
+const FLEET = /^(?:build\/(?:git|registry)|system\/(?:secrets|keys)|runtime\/observer-link)\//;
+
+/** Constants and functions of the drivers that touch nothing. */
+const PURE: ReadonlySet<string> = new Set([
+  'CLAIM_FILE',
+  'carrierFor',
+  'fileNameOf',
+  'hasSoundDatabases',
+  'isFailureLog',
+  'isObstacle',
+  'outermost',
+  'redactPaths',
+  'routeCapabilities',
+  'stateEntries',
+]);
+
+/** The drivers inside the local host, which lie behind `Host`. */
+const BEHIND_THE_HOST = /\b(?:local|host)\.drivers\b/g;
+
+/** Each use of a machine driver in the daemon, as `FILE NAME`. A type is no use. */
+export function machineDriverUses(repository: Repository): readonly string[] {
+  const files = [...repository.files.values()].filter(({ role }) => role === 'product');
+  const ofMachine = files.filter(({ path }) => path.startsWith(DRIVERS) && isOfMachine(path.slice(DRIVERS.length)));
+  const names = new Set(ofMachine.flatMap(exportedValues).filter((name) => !PURE.has(name)));
+  const entries = repository.rooms.get('drivers')?.exports ?? {};
+  const isMachineEntry = (specifier: string): boolean => {
+    const entry = entries[specifier.replace('@idunn/drivers', '.')];
+    const source = (typeof entry === 'object' ? entry['source'] : entry)?.replace('./src/', '') ?? '';
+    return source === 'index.ts' || isOfMachine(source);
+  };
+  const usesIn = ({ imports, code }: SourceFile): readonly string[] => [
+    ...imports.flatMap(({ specifier, clause }) => {
+      if (!specifier.startsWith('@idunn/drivers') || /^\s*type\b/.test(clause)) return [];
+      // Without a list of names, the import takes all of the module.
+      if (!clause.includes('{')) return isMachineEntry(specifier) ? [specifier] : [];
+      return [...clause.matchAll(/[{,]\s*(\w+)/g)].flatMap(([, name = '']) => (names.has(name) ? [name] : []));
+    }),
+    ...(code.match(BEHIND_THE_HOST) ?? []),
+  ];
+  return files
+    .filter(({ path }) => path.startsWith(DAEMON))
+    .flatMap((file) => [...new Set(usesIn(file))].map((use) => `${file.path.slice(DAEMON.length)} ${use}`))
+    .toSorted();
+}
+
+/** The files outside `machines/` that ask whether a machine has an agent. */
+export const agentLookups = ({ files }: Repository): readonly string[] =>
+  [...files.values()]
+    .filter(({ path, role }) => role === 'product' && path.startsWith(DAEMON) && !path.startsWith(`${DAEMON}machines/`))
+    .flatMap(({ path, code }) => (/\bagents\.at\(/.test(code) ? [path] : []));
+
+const isOfMachine = (path: string): boolean => MACHINE.test(path) && !FLEET.test(path);
+
+const exportedValues = ({ code }: SourceFile): readonly string[] =>
+  [...code.matchAll(/^export (?:async )?(?:function\*?|const|class) (\w+)/gm)].map(([, name = '']) => name);
