@@ -8,7 +8,7 @@ import type { BackupKeeper } from './keeper.ts';
 export function withBackupSettings(
   host: Pick<MachinePorts, 'restore' | 'migration'>,
   keeper: BackupKeeper,
-  warn: (text: string) => void,
+  warn: (error: unknown) => void,
 ): PropertyDescriptorMap {
   const located = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
     const { backupRoot } = keeper.settingsOf(request.plan.target).location;
@@ -23,7 +23,10 @@ export function withBackupSettings(
     async backUp(grant, signal) {
       const { commit: revision } = ((await keeper.servedPlan(grant.plan.target)) ?? grant.plan).source;
       const taken = await port.backUp(located({ ...grant, revision }), signal);
-      if (taken.ok) keeper.note(grant, taken.value).catch((error: unknown) => warn(String(error)));
+      if (!taken.ok) return taken;
+      // Record before the engine goes on. It does not ask again afterwards, so a crash would lose the entry.
+      await keeper.recordOnce(grant.plan.target, taken.value).catch(warn);
+      keeper.pruneAfter(grant, taken.value).catch(warn);
       return taken;
     },
     run: (grant, signal) => port.run(grant, signal),

@@ -3,12 +3,13 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
-import type { MigrationGrant } from '@idunn/authority';
+import type { MachinePorts, MigrationGrant, MigrationPort } from '@idunn/authority';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
-import { ok } from '@idunn/kernel';
+import { type HistoryDraft, ok } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { withBackupSettings } from './engine-ports.ts';
 import { BackupKeeper, IDUNN } from './keeper.ts';
 
 const location = { target: 'app' };
@@ -80,6 +81,27 @@ test('further attempts of a failed migration never displace the backup from befo
   t.mock.method(keeper, 'settingsOf', () => ({ location, schedule: null, keep: 1 }));
   t.mock.method(keeper, 'servedPlan', async () => null);
   const grant = { plan: { target: 'app' }, keepsSchema: true } as MigrationGrant;
-  await keeper.note(grant, { file: join(directory, 'third'), digest: '' });
+  await keeper.pruneAfter(grant, { file: join(directory, 'third'), digest: '' });
   assert.deepEqual(readdirSync(directory).toSorted(), ['first', 'third']);
+});
+
+test('I6: the backup of a deployment is recorded once, before the engine hears of it', async (t) => {
+  const history: HistoryDraft[] = [];
+  const store = {
+    get: async () => null,
+    history: async () => history.toReversed(),
+    commit: async (batch: { history: HistoryDraft[] }) => history.push(...batch.history),
+  };
+  const context = { fleet, store, machine: { clock: { wallMs: () => 0 } } } as unknown as DaemonContext;
+  const migration = { backUp: async ({ id }: MigrationGrant) => ok({ file: id, digest: '' }) };
+  const recorded: unknown[] = [];
+  // Each round is a new daemon. The second one repeats the call of the first.
+  for (const id of ['first', 'first', 'second']) {
+    const keeper = new BackupKeeper(context, drivers);
+    const added = withBackupSettings({ migration } as unknown as MachinePorts, keeper, assert.ifError);
+    const port: MigrationPort = Object.create(null, added).migration;
+    await port.backUp({ id, plan: { target: 'app', source: {} }, keepsSchema: false } as MigrationGrant, t.signal);
+    recorded.push(history.map(({ body }) => Object(body).file).join());
+  }
+  assert.deepEqual(recorded, ['first', 'first', 'first,second']);
 });

@@ -20,6 +20,9 @@ import { type BackupSettings, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
+/** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
+const RECENT_ENTRIES = 100;
+
 export interface BackupOrder {
   readonly target: string;
   readonly kind: 'manual' | 'scheduled';
@@ -152,9 +155,15 @@ export class BackupKeeper {
     }
   }
 
-  /** Records the backup that a deployment took, and prunes. Those before a change of the schema stay for ever. */
-  async note({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
+  /** Records a deployment's backup once. After a crash the engine asks again, and the host returns the same file. */
+  async recordOnce(target: string, taken: MigrationBackup): Promise<void> {
+    const recent = await this.#context.store.history({ subject: target, newestFirst: true, limit: RECENT_ENTRIES });
+    if (recent.some(({ kind, body }) => kind === 'backup.taken' && Object(body).file === taken.file)) return;
     await this.record(IDUNN, 'backup.taken', target, { ...taken });
+  }
+
+  /** Deletes the oldest backups of deployments. Those before a change of the schema stay for ever. */
+  async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
     if (!keepsSchema) return;
     // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
     const cut = (await readRecord(this.#context.store, 'target', target))?.cut;

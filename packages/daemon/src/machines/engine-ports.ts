@@ -19,7 +19,7 @@ export function machinePorts(
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
       removal: { value: local.removal },
-      ...withBackupSettings(host, keeper, (text) => log.warn({ part: 'backups' }, text)),
+      ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error))),
     });
   return {
     on(name) {
