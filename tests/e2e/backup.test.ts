@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
@@ -122,18 +122,16 @@ test('backups and restores of real services', async (t) => {
       assert.equal((await fleet.idunn('down', 'ghostlight')).code, 0);
       const root = join(fleet.work, 'world');
       const database = join(root, stores[0]?.path ?? '');
-      // The daemon's open connection would write its WAL back over the ruined file.
-      process.kill(daemon, 'SIGKILL');
-      await rm(`${database}-wal`, { force: true });
+      // SQLite removes the WAL when the last connection closes.
+      assert.ok(!(await readdir(root)).some((name) => name.endsWith('-wal')));
       await writeFile(database, 'ruined');
-      const second = await fleet.daemon();
       const asked = await fleet.client.command({ kind: 'restore', operationId: 'ruined', target: 'ghostlight', file });
       assert.ok(asked.ok);
       await until(
         () => fleet.client.transaction(asked.value.transaction),
         (view) => view.ok && view.value.phase !== 'planned' && view.value.phase !== 'queued',
       );
-      process.kill(second, 'SIGKILL');
+      process.kill(daemon, 'SIGKILL');
       await fleet.daemon();
       const { code, out } = await fleet.idunn('restore', 'ghostlight', '--from', file, '--operation-id', 'ruined');
       assert.equal(code, 0, out);

@@ -1,5 +1,5 @@
 import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
-import type { ContractPort, ExternalProbe, ReleasePort } from '@idunn/release';
+import type { ContractPort, ExternalProbe, ReleasePort, StateContract } from '@idunn/release';
 import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
@@ -42,6 +42,8 @@ export interface MachinePorts {
   readonly migration?: MigrationPort;
   /** Without it, contract documents that differ cannot be compared. */
   readonly contracts?: ContractPort;
+  /** Left out where the lease driver keeps no file of a state open. */
+  readonly upkeep?: { closeState(target: string, state: StateContract): Promise<null> };
   /** Only a remote machine has a link. Every call to its ports may throw `MachineSilent`. */
   readonly link?: MachineLink;
 }

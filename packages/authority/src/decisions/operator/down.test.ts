@@ -20,8 +20,18 @@ test('I1: the lease of the stopped replica is revoked under the next epoch', () 
 test('I1: a row that names a stranger, or cannot be read, is left alone', () => {
   for (const read of [seen(rows(9, 'act-theirs')), unknown('the disk is gone')]) {
     const { asked } = follow(gone, { rows: read });
-    assert.deepEqual(asked, [`withdraw-expected ${INCUMBENT.incarnation}`, 'retire act-old', 'retire-spare']);
+    const closed = read.kind === 'seen' ? ['close-state'] : [];
+    assert.deepEqual(asked, [
+      `withdraw-expected ${INCUMBENT.incarnation}`,
+      'retire act-old',
+      'retire-spare',
+      ...closed,
+    ]);
   }
+});
+
+test('down closes the state before it answers', () => {
+  assert.equal(follow(gone, revoked).asked.at(-1), 'close-state');
 });
 
 test('one commit takes the replica off duty and records who asked, and why', () => {

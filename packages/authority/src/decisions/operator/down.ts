@@ -38,6 +38,7 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
   // After a fence, the data may already belong to the next home. The same holds before an arrival.
   if (tx.request.kind !== 'arrive' && state.fenced !== true) yield* revokeLease(e);
   yield* retireReplicas(e);
+  if (tx.request.kind === 'down') yield* closeState(e);
   return stayDown(tx, e, state);
 }
 
@@ -77,6 +78,16 @@ function* retireReplicas(e: DeployEvidence): Steps {
     yield* bestEffort(e, { kind: 'retire', activation: document.activation }, 'the activation directory to be removed');
   }
   yield* bestEffort(e, { kind: 'retire-spare' }, 'the spare activation to be removed');
+}
+
+/**
+ * Once `down` has answered, the operator may replace the database. A connection that closed later would write its WAL
+ * into the new file. Other revocations keep the connection: a candidate with its own user cannot create the WAL.
+ */
+function* closeState(e: DeployEvidence): Steps {
+  const last = lastServed(e.target);
+  if (last === null || e.rows.kind !== 'seen') return;
+  yield* bestEffort(e, { kind: 'close-state', plan: last.plan }, 'the state to be closed');
 }
 
 /** With no replica on duty, continuity has nothing to restart, in this boot or any later one. */

@@ -181,6 +181,8 @@ export interface EffectShapes extends SiteEffectShapes {
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
   /** Retires the spare activation that continuity minted in advance, if there is one. */
   'retire-spare': { asks: object; answers: 'retired' };
+  /** Closes the machine's connections to the plan's state, until its lease is prepared again. */
+  'close-state': { asks: { plan: Digest }; answers: null };
   /** The freeze on the target, including that of the plan's steward. */
   'read-freeze': { asks: { plan: Digest | null }; answers: Evidence<Freeze> };
   /** Deletes one part of a target that is down. `transaction` is the removal, whose own record stays. */
@@ -243,6 +245,7 @@ export function effectKey(effect: Effect): string {
     case 'prepare-lease':
     case 'adopt-lease':
     case 'mark-state':
+    case 'close-state':
     case 'announce':
     case 'release-route':
     case 'hold-route':

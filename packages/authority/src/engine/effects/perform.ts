@@ -162,6 +162,11 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'withdraw':
     case 'grant':
       return performChannel(context, effect);
+    case 'close-state': {
+      const { state } = await planOf(context, effect);
+      if (state !== null) await machine.upkeep?.closeState(target, state);
+      return ok(null);
+    }
     case 'mark-state':
       return machine.lease.mark?.(effect.state, effect.marking) ?? ok(null);
     case 'prepare-lease':
