@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Answer } from '@idunn/client';
 import { addAttended } from './lib/attended.ts';
-import type { Fleet } from './lib/fleet.ts';
+import { type Fleet, refusalOf } from './lib/fleet.ts';
+import { needsGroups } from './lib/groups.ts';
+import { Migrating } from './lib/migrations.ts';
+import { makeRelay } from './lib/relay.ts';
 import { makeFleetWithAgent, NODE } from './lib/routed-agent.ts';
 import { piped } from './lib/secrets.ts';
 import { until } from './lib/until.ts';
@@ -17,6 +21,9 @@ async function urlOf(fleet: Fleet, target: string): Promise<string> {
   return `http://${endpoint?.host}:${endpoint?.port}`;
 }
 
+const machineStateOf = async (fleet: Fleet, target: string) =>
+  must(await fleet.client.status()).targets.find((one) => one.target === target)?.machine?.state;
+
 /** Ghostlight without a route, with its state on raven. The agent is attached, and has no power. */
 async function ghostlightOnRaven(t: TestContext) {
   const raven = await makeFleetWithAgent(t);
@@ -26,7 +33,8 @@ async function ghostlightOnRaven(t: TestContext) {
   await raven.place('ghostlight', (text) =>
     text.replace(/^root = .*/m, `root = "${root}"`).replace(/\[route\]\n.*\n/, ''),
   );
-  await raven.add();
+  const relay = makeRelay(t);
+  await raven.add(relay.via);
   await raven.grant(['ghostlight'], []);
   await raven.start();
   await mkdir(dirname(root), { mode: 0o755 });
@@ -34,6 +42,7 @@ async function ghostlightOnRaven(t: TestContext) {
   return {
     ...raven,
     root,
+    relay,
     write: async (id: string) => json(await urlOf(fleet, 'ghostlight'), '/events', { id, text: id }),
     ids: async () => (await journal(await urlOf(fleet, 'ghostlight'))).map(({ id }) => id),
     backups: async () => must(await fleet.client.backups('ghostlight')).backups,
@@ -69,6 +78,90 @@ test('a state on an agent’s machine is backed up and restored there, as far as
   await setState(`backup_root = "${disk}"\nbackup_schedule = "0 0 1 1 *"`);
   const [scheduled] = await until(backups, (all) => all.length > 0);
   assert.deepEqual([scheduled?.kind, dirname(scheduled?.file ?? '')], ['scheduled', disk]);
+});
+
+test('a state on an agent’s machine is migrated, a failure is undone, and old backups are pruned', {
+  skip: needsGroups,
+}, async (t) => {
+  const { fleet, root, succeeds, fails, grant, write, ids, backups, setState } = await ghostlightOnRaven(t);
+  const world = new Migrating(fleet, root);
+  await world.permit();
+  await setState('backup_on_deploy = true\nbackup_keep = 1');
+  assert.match(await fails('up', 'ghostlight'), /powers = \["migrations", "backups", "restore"\]/);
+  await grant(['ghostlight'], ['migrations', 'backups', 'restore']);
+  const { revision } = (await fleet.up('ghostlight')).outcome;
+  for (const id of ['a', 'b']) await write(id);
+
+  await world.commit(2);
+  await world.fault('fail');
+  const failed = (await fleet.up('ghostlight')).outcome;
+  assert.equal(failed.outcome, 'rolled-back', JSON.stringify(failed));
+  assert.match(refusalOf(failed).reason, /exit code 1.*half of the journal is gone/s);
+  assert.deepEqual([await ids(), world.shape()], [['a', 'b'], 'ghostlight/1']);
+
+  await world.fault(null);
+  const { outcome } = await fleet.up('ghostlight');
+  assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome));
+  assert.deepEqual([await ids(), world.shape()], [['a', 'b'], 'ghostlight/2 v2']);
+  const [newest] = await backups();
+  assert.deepEqual([newest?.file, newest?.kind, newest?.revision], [outcome.migration?.backup, 'migration', revision]);
+  assert.match(await succeeds('logs', 'ghostlight', '--process', 'migration'), /user [1-9]/);
+
+  await fleet.commit({ 'NEWS.md': 'one\n' });
+  const older = (await fleet.up('ghostlight')).outcome.migration?.backup ?? assert.fail('no backup on deploy');
+  await fleet.commit({ 'src/release.js': 'console.log("released");\n' });
+  await fleet.edit('deployment/idunn/recipe.toml', (text) => `${text}\n${RELEASE_COMMAND}`);
+  await succeeds('up', 'ghostlight');
+  assert.match(await succeeds('logs', 'ghostlight', '--process', 'migration'), /released/);
+  const history = () => succeeds('history', 'ghostlight', '--json', '-n', '500');
+  await until(history, (text) => text.includes('backup.deleted'));
+  assert.equal(existsSync(older), false);
+  assert.equal((await backups()).filter(({ kind }) => kind === 'migration').length, 2);
+});
+
+const RELEASE_COMMAND = '[release_command]\npath = "src/release.js"\ninterpreter = "node"\n';
+
+/** Counts its runs, and waits while the file `gate` exists. A rehearsal's copy has no such file. */
+const GATED = `const { appendFileSync } = await import('node:fs');
+if (existsSync(root + '/gate')) {
+  appendFileSync(root + '/runs', 'began\\n');
+  while (existsSync(root + '/gate')) await new Promise((resolve) => setTimeout(resolve, 20));
+  appendFileSync(root + '/runs', 'ended\\n');
+}`;
+
+test('I6: a migration outlasts a cut link and runs once, and the service comes up again after down', {
+  skip: needsGroups,
+}, async (t) => {
+  const { fleet, root, relay, succeeds, grant, write, ids } = await ghostlightOnRaven(t);
+  const world = new Migrating(fleet, root);
+  await world.permit();
+  await grant(['ghostlight'], ['migrations', 'backups', 'restore']);
+  await succeeds('up', 'ghostlight');
+  await write('a');
+  const runs = () => readFile(join(root, 'runs'), 'utf8').catch(() => '');
+
+  await world.commit(2, { more: GATED });
+  await writeFile(join(root, 'gate'), '');
+  const deploying = fleet.up('ghostlight');
+  await until(runs, (text) => text !== '');
+  relay.cut();
+  await until(
+    () => machineStateOf(fleet, 'ghostlight'),
+    (state) => state === 'silent',
+  );
+  await rm(join(root, 'gate'));
+  await until(runs, (text) => text.includes('ended'));
+  relay.mend();
+  const { outcome } = await deploying;
+  assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome));
+  assert.deepEqual([await ids(), world.shape(), await runs()], [['a'], 'ghostlight/2 v2', 'began\nended\n']);
+  assert.equal((await succeeds('history', 'ghostlight', '--json', '-n', '500')).match(/backup\.taken/g)?.length, 1);
+
+  await succeeds('down', 'ghostlight');
+  assert.equal(existsSync(join(root, 'journal.db-wal')), false);
+  await succeeds('up', 'ghostlight');
+  await write('b');
+  assert.deepEqual(await ids(), ['a', 'b']);
 });
 
 const ECHO = `import { createServer } from 'node:http';
@@ -110,7 +203,7 @@ test('stored secrets reach a program on an agent’s machine, also after the age
   await raven.stop('SIGKILL');
   await raven.start();
   await until(
-    async () => must(await fleet.client.status()).targets.find(({ target }) => target === 'echo')?.machine?.state,
+    () => machineStateOf(fleet, 'echo'),
     (state) => state === 'attached',
   );
   await succeeds('restart', 'echo');

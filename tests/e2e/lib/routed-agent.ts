@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { realpathSync } from 'node:fs';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { promisify } from 'node:util';
 import { removeFleetGroups } from '@idunn/drivers';
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 import { type Fleet, IDUNN, makeFleet } from './fleet.ts';
@@ -78,14 +79,14 @@ export async function makeFleetWithAgent(t: TestContext, within: readonly string
       await writeFile(join(folder, 'agent.toml'), text);
     },
     /** Starts the daemon and answers its process id. Call `grant` next, then `start`. */
-    async add(host = '127.0.0.1'): Promise<number> {
+    async add(via = async (url: string): Promise<string> => url): Promise<number> {
       const port = Number(new URL(fleet.url).port) + 19;
-      await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "${host}:${port}"\n`);
+      await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "127.0.0.1:${port}"\n`);
       const daemon = await fleet.daemon();
       const { url, code } = JSON.parse(await succeeds('machine', 'add', 'raven', '--json'));
       await succeeds('machine', 'agent', folder);
       await this.grant([], []);
-      execFileSync('env', [...within, NODE, folder, 'join', url, '--code', code]);
+      await promisify(execFile)('env', [...within, NODE, folder, 'join', await via(url), '--code', code]);
       return daemon;
     },
     /** `before`: words that run the agent elsewhere, such as in a network namespace. */

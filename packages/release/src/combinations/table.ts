@@ -46,8 +46,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     haproxy: OWN_MACHINE,
     nginx: OWN_MACHINE,
     // State
-    migration: MIGRATE_AT_START,
-    'release-command': START_SCRIPT,
     offsite: OWN_MACHINE,
     // Runtimes and builds
     systemd: PROCESS_DRIVER,
