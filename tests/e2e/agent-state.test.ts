@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,6 +9,7 @@ import { addAttended } from './lib/attended.ts';
 import { type Fleet, refusalOf } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
 import { Migrating } from './lib/migrations.ts';
+import { NO_MINIO, startMinio } from './lib/minio.ts';
 import { makeRelay } from './lib/relay.ts';
 import { makeFleetWithAgent, NODE } from './lib/routed-agent.ts';
 import { piped } from './lib/secrets.ts';
@@ -43,7 +45,7 @@ async function ghostlightOnRaven(t: TestContext) {
     ...raven,
     root,
     relay,
-    write: async (id: string) => json(await urlOf(fleet, 'ghostlight'), '/events', { id, text: id }),
+    write: async (id: string, text = id) => json(await urlOf(fleet, 'ghostlight'), '/events', { id, text }),
     ids: async () => (await journal(await urlOf(fleet, 'ghostlight'))).map(({ id }) => id),
     backups: async () => must(await fleet.client.backups('ghostlight')).backups,
     setState: (lines: string) => fleet.bind((text) => text.replace('[state]\n', `[state]\n${lines}\n`)),
@@ -117,6 +119,39 @@ test('a state on an agent’s machine is migrated, a failure is undone, and old 
   await until(history, (text) => text.includes('backup.deleted'));
   assert.equal(existsSync(older), false);
   assert.equal((await backups()).filter(({ kind }) => kind === 'migration').length, 2);
+});
+
+test('the backups of an agent’s machine go off-site once its owner grants that, and come back', {
+  skip: NO_MINIO,
+}, async (t) => {
+  const minio = await startMinio(t);
+  const { fleet, home, relay, succeeds, fails, grant, write, ids, setState } = await ghostlightOnRaven(t);
+  await succeeds('up', 'ghostlight');
+  // Random text does not compress, so the backup needs several chunks.
+  const written = Array.from({ length: 60 }, () => randomBytes(1_500).toString('hex'));
+  for (const [at, text] of written.entries()) await write(`${at}`, text);
+  const before = await ids();
+  const key = join(fleet.work, 'offsite.key');
+  await succeeds('offsite', 'init', minio.url, '--credentials-file', minio.credentialsFile, '--key', key);
+  assert.match(await succeeds('offsite', 'backup'), /runs on raven, and has no state.backup_schedule/);
+
+  await grant(['ghostlight'], ['backups', 'restore']);
+  await setState('backup_schedule = "0 0 1 1 *"');
+  assert.match(await fails('offsite', 'backup'), /has not granted the power offsite/);
+  await grant(['ghostlight'], ['backups', 'restore', 'offsite']);
+  await succeeds('offsite', 'backup');
+
+  await write('undone');
+  const data = join(home, 'data');
+  await succeeds('offsite', 'fetch', 'ghostlight', '--key', key, '--to', data);
+  const fetched = join(data, (await readdir(data)).find((name) => name.endsWith('.tar.gz')) ?? '');
+  assert.ok((await readFile(fetched)).length > 65_536);
+  await succeeds('restore', 'ghostlight', '--from', fetched);
+  assert.deepEqual(await ids(), before);
+
+  relay.cut();
+  assert.match(await fails('offsite', 'backup'), /agent of raven does not answer/);
+  await succeeds('offsite', 'list');
 });
 
 const RELEASE_COMMAND = '[release_command]\npath = "src/release.js"\ninterpreter = "node"\n';

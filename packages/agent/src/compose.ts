@@ -27,6 +27,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'workload.stop',
   'upkeep.removeState',
   'exec.start',
+  'backups.read',
   'restore.replace',
   'migration.run',
 ]);

@@ -34,6 +34,7 @@ const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
   exec: 'exec',
   'certificates.order': 'acme',
   backups: 'backups',
+  'backups.read': 'offsite',
   restore: 'restore',
   migration: 'migrations',
   secrets: 'secrets',

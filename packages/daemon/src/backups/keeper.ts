@@ -114,7 +114,7 @@ export class BackupKeeper {
   }
 
   async list(target: string, { location }: BackupSettings): Promise<Outcome<LocatedBackups>> {
-    const backups = await this.#backupsOf(target);
+    const backups = await this.backupsOf(target);
     return backups.ok ? backups.value.list(location).catch(asRefused) : backups;
   }
 
@@ -147,7 +147,7 @@ export class BackupKeeper {
     const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
     const lastSound = sound.includes(newest) ? newest : sound[0];
     const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
-    const backups = await this.#backupsOf(target);
+    const backups = await this.backupsOf(target);
     for (const { file } of older.slice(settings.keep - 1)) {
       if (file === lastSound || !backups.ok) continue;
       await backups.value.remove(target, file);
@@ -171,7 +171,7 @@ export class BackupKeeper {
   }
 
   /** The backups are on the machine that served the target last, or else on that of its binding. */
-  async #backupsOf(target: string): Promise<Outcome<HostBackups>> {
+  async backupsOf(target: string): Promise<Outcome<HostBackups>> {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding.node;
     return this.#backupsOn((await this.servedPlan(target))?.machine ?? bound ?? this.#context.machine.name, target);
   }

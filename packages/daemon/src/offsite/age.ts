@@ -1,4 +1,3 @@
-import { createReadStream } from 'node:fs';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { Decrypter, Encrypter } from 'age-encryption';
 
@@ -16,17 +15,12 @@ export function encrypterFor(recipients: readonly string[]): Outcome<Encrypter> 
   return ok(encrypter);
 }
 
-/** A file in the age format, as a stream, and the size of that for a file of so many bytes. */
+/** Encrypts a stream. `size` gives the encrypted size for so many plain bytes. */
 export const encrypted = (
   encrypter: Encrypter,
-  file: string,
+  content: AsyncIterable<Uint8Array>,
 ): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number }> =>
-  encrypter.encrypt(ReadableStream.from(chunksOf(file)));
-
-/** Opens the file only once it is read, so that a failure to open it is one of the reading. */
-async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
-  yield* createReadStream(file);
-}
+  encrypter.encrypt(ReadableStream.from(content));
 
 /** Throws if no key fits. The stream throws where the content was changed or cut. */
 export function decrypted(

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +36,12 @@ test('a store without conditional writes takes a backup, which comes back whole 
 
   const used = await OffsiteBucket.use({ url: `${url}/idunn/prefix`, credentials: minio.key }, async (bucket) => {
     assert.equal(codeOf(await bucket.test()), 'ok');
-    const upload = (from: string, bytes: number) => bucket.upload({ file: from, bytes }, OBJECT, recipients, signal);
+    function upload(from: string, bytes: number) {
+      async function* read() {
+        yield* createReadStream(from);
+      }
+      return bucket.upload({ read, bytes }, OBJECT, recipients, signal);
+    }
     assert.equal(codeOf(await upload(join(work, 'missing'), 1)), 'bucket-upload-failed');
     assert.equal(codeOf(await upload(file, content.length + 1)), 'offsite-failed');
     assert.deepEqual(await bucket.list(), ok([]));

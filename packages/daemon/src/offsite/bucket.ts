@@ -11,6 +11,7 @@ import { type BucketSettings, createBucket, type S3Bucket } from '@idunn/drivers
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
 import { newestFirst, storedAs } from './layout.ts';
+import type { LocalBackup } from './local.ts';
 
 /** Of one page of a listing. Nothing here is in a hurry. */
 const DEADLINE_MS = 30_000;
@@ -64,15 +65,17 @@ export class OffsiteBucket {
 
   /** Encrypts as it uploads. The object exists only once it is whole; it counts once the store shows its size. */
   async upload(
-    { file, bytes }: { readonly file: string; readonly bytes: number },
+    { read, bytes }: Pick<LocalBackup, 'read' | 'bytes'>,
     object: string,
     recipients: readonly string[],
     signal: AbortSignal,
   ): Promise<Outcome<unknown>> {
     const encrypter = encrypterFor(recipients);
     if (!encrypter.ok) return encrypter;
-    const content = await encrypted(encrypter.value, file);
-    const stored = await this.#bucket.upload(object, content, signal);
+    const plain = read();
+    const content = await encrypted(encrypter.value, plain);
+    // A failed upload stops reading. The file must still be closed, on whichever machine it is.
+    const stored = await this.#bucket.upload(object, content, signal).finally(() => void plain.return(undefined));
     const listed = stored.ok ? await this.#bucket.objects(object) : stored;
     if (!listed.ok) return listed;
     const [found, wanted] = [listed.value.find(({ key }) => key === object)?.bytes ?? 0, content.size(bytes)];

@@ -1,4 +1,4 @@
-// The backups on this machine that belong in the bucket.
+// The backups on the fleet's machines that belong in the bucket.
 import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
@@ -7,6 +7,7 @@ import type { HostBackups } from '@idunn/host';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { type BackupKeeper, IDUNN } from '../backups/keeper.ts';
 import type { DaemonContext } from '../context.ts';
+import { asRefused } from '../machines/refusals.ts';
 import { backUpFleet } from '../maintenance/backup.ts';
 import { namesIn } from '../maintenance/context.ts';
 import { builtLast } from '../verify/dossier.ts';
@@ -19,9 +20,15 @@ export interface LocalBackup {
   readonly name: string;
   readonly subject: string;
   readonly takenAt: string;
+  /** Streams the file from its machine. */
+  readonly read: () => AsyncGenerator<Uint8Array>;
 }
 
-export const localBackup = ({ file, bytes, manifest: { target, fleet, takenAt } }: BackupFile): LocalBackup => ({
+export const localBackup = ({
+  file,
+  bytes,
+  manifest: { target, fleet, takenAt },
+}: BackupFile): Omit<LocalBackup, 'read'> => ({
   file,
   bytes,
   name: basename(file),
@@ -47,16 +54,9 @@ export class LocalBackups {
     const { fleet, targets } = this.#context.fleet.last;
     const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
     for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
-      const ofFleet = { target: subject, backupRoot: this.#directory };
-      const listed = await this.#backups.list(
-        targets.includes(subject) ? this.#keeper.settingsOf(subject).location : ofFleet,
-      );
-      if (!listed.ok) faults.push(listed.refusal);
-      const isOurs = ({ file, manifest }: BackupFile): boolean =>
-        manifest.fleet === fleet.id &&
-        ['scheduled', 'manual'].includes(manifest.kind) &&
-        basename(file) === fileNameOf({ ...manifest, target: subject });
-      if (listed.ok) backups.push(...listed.value.backups.filter(isOurs).map(localBackup));
+      const listed = await this.#listOf(subject, targets.includes(subject)).catch(asRefused);
+      if (listed.ok) backups.push(...listed.value);
+      else faults.push(listed.refusal);
     }
     return { backups, faults };
   }
@@ -87,6 +87,21 @@ export class LocalBackups {
       await rm(file, { force: true });
       await this.#keeper.record(IDUNN, 'backup.deleted', WHOLE_FLEET, { file });
     }
+  }
+
+  async #listOf(subject: string, isTarget: boolean): Promise<Outcome<LocalBackup[]>> {
+    const host = isTarget ? await this.#keeper.backupsOf(subject) : ok(this.#backups);
+    if (!host.ok) return host;
+    const ofFleet = { target: subject, backupRoot: this.#directory };
+    const listed = await host.value.list(isTarget ? this.#keeper.settingsOf(subject).location : ofFleet);
+    if (!listed.ok) return listed;
+    const isOurs = ({ file, manifest }: BackupFile): boolean =>
+      manifest.fleet === this.#context.fleet.last.fleet.id &&
+      manifest.target === (isTarget ? subject : WHOLE_FLEET) &&
+      ['scheduled', 'manual'].includes(manifest.kind) &&
+      basename(file) === fileNameOf({ ...manifest, target: subject });
+    const ours = listed.value.backups.filter(isOurs);
+    return ok(ours.map((one) => ({ ...localBackup(one), read: () => host.value.read(one.manifest.target, one.file) })));
   }
 
   get #directory(): string {

@@ -9,10 +9,14 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
   refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),
 );
 
-/** Whether a target's backups go to the bucket. */
+/**
+ * Whether a target's backups go to the bucket. On an agent's machine the binding must ask for backups, because the
+ * machine's owner may not have granted them.
+ */
 export function isCovered({ offsite, bindings }: Fleet, target: string): boolean {
   const binding = bindings.get(target)?.binding;
-  return offsite?.exclude.includes(target) === false && binding?.state !== undefined && binding.node === MACHINE;
+  if (offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
+  return binding.node === MACHINE || binding.state.backup_schedule !== undefined;
 }
 
 /** An origin that is lost with this machine. */
@@ -27,7 +31,10 @@ export const bundleOf = (state: string, target: string): string => join(sourcesI
 /** What a new machine would need beside the bucket. Programs are left out: they come from packages. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {
-    const why = binding.node === MACHINE ? 'offsite.exclude names it' : `it runs on ${binding.node}`;
+    const isExcluded = fleet.offsite?.exclude.includes(target) === true;
+    const why = isExcluded
+      ? 'offsite.exclude names it'
+      : `it runs on ${binding.node}, and has no state.backup_schedule`;
     const files = pathsIn(binding).filter(
       ({ field, path }) => !/^source\.origin$|root$|^interpreter/.test(field) && !path.startsWith(`${fleet.root}/`),
     );

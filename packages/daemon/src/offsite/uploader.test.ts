@@ -39,7 +39,7 @@ function bench() {
     time.pass(1);
     const takenAt = new Date(time.clock.wallMs()).toISOString();
     const name = fileNameOf({ target: subject, kind: 'scheduled', takenAt });
-    world.local.push({ file: name, name, bytes: 1, subject, takenAt });
+    world.local.push({ file: name, name, bytes: 1, subject, takenAt, read: () => assert.fail() });
   };
   const bucket: UploadRound['bucket'] = {
     list: async () => (world.store === 'away' ? AWAY : ok([...world.stored])),

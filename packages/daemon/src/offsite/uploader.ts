@@ -97,7 +97,7 @@ export class OffsiteUploader {
   }
 
   /** Of one target's files, those that must stay on this machine because the bucket is not known to have them. */
-  awaited(backups: readonly LocalBackup[]): readonly LocalBackup[] {
+  awaited<Backup extends Omit<LocalBackup, 'read'>>(backups: readonly Backup[]): readonly Backup[] {
     this.#follow();
     const newest = newestFirst(upTo(this.#deps.clock.wallMs(), backups)).slice(0, WAITING_LIMIT);
     return newest.filter(({ name }) => this.#stored?.has(name) !== true);

@@ -1,3 +1,4 @@
+import { createReadStream } from 'node:fs';
 import { stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RestorePort } from '@idunn/authority';
@@ -46,11 +47,19 @@ export function openBackups(
         (error: unknown) => refused(refusal('backup-unreadable', `${directory} cannot be read: ${String(error)}.`)),
       );
     },
+    async *read(target, file) {
+      await assertBackupOf(target, file);
+      yield* createReadStream(file);
+    },
     async remove(target, file) {
-      if ((await backupAt(file)).manifest.target !== target) throw new Error(`${file} is not a backup of ${target}`);
+      await assertBackupOf(target, file);
       await unlink(file);
     },
     discard: async (transaction) => driver.discard(transaction),
   };
   return { backups, restore: driver, driver };
+}
+
+async function assertBackupOf(target: string, file: string): Promise<void> {
+  if ((await backupAt(file)).manifest.target !== target) throw new Error(`${file} is not a backup of ${target}`);
 }

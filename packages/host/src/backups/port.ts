@@ -24,6 +24,8 @@ export interface HostBackups {
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
+  /** The bytes of a backup. Reading throws if the file is not a backup of this target. */
+  read(target: string, file: string): AsyncGenerator<Uint8Array>;
   /** Deletes a backup. Throws if the file is not a backup of this target. */
   remove(target: string, file: string): Promise<void>;
   /** Deletes what a restore unpacked, after its transaction has ended. */

@@ -9,7 +9,7 @@ import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
-import { backups, migration, restore } from './state-calls.ts';
+import { backups, type CarriedBackups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
@@ -17,12 +17,13 @@ import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } fr
 
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
-  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec'>> {
+  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec' | 'backups'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
   readonly route: CarriedRoute;
   readonly exec: CarriedExec;
+  readonly backups: CarriedBackups;
   readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */

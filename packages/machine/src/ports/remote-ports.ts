@@ -18,6 +18,7 @@ import { remoteExec } from './exec-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
 import type { SealSecret } from './secret-calls.ts';
+import { remoteBackups } from './state-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
 
@@ -205,7 +206,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     },
   };
   const streams = remoteStreams(agent, machine);
-  const streamed: Partial<AgentPorts> = { exec: remoteExec(stub('exec'), streams) };
+  const streamed: Partial<AgentPorts> = {
+    exec: remoteExec(stub('exec'), streams),
+    backups: remoteBackups(stub('backups'), streams),
+  };
   for (const port of OPTIONAL_PORTS) {
     const calls = streamed[port] ?? stub(port);
     const get = () => (caller.greeting()?.reads.some((method) => method.startsWith(`${port}.`)) ? calls : undefined);

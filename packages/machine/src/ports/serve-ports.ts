@@ -11,6 +11,7 @@ import { createRelayInlet } from './relay.ts';
 import { COLLECT_LIMIT } from './release-calls.ts';
 import { createReporter } from './reporter.ts';
 import type { CallSubject } from './row.ts';
+import { serveBackups } from './state-calls.ts';
 import { serveStreams } from './streams.ts';
 import { readStrictly } from './words.ts';
 
@@ -74,6 +75,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
         return opened;
       },
     },
+    ...(ports.backups && { backups: serveBackups(ports.backups, streams) }),
     ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
     agent: {
       ...streams.calls,

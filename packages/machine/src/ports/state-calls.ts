@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import {
   digestSchema as digest,
   incarnationSchema,
@@ -10,6 +11,7 @@ import { backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
 import { claim } from './lease-calls.ts';
 import type { CallRows, CallSubject } from './row.ts';
+import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 import { count, evidence, launch, list, name, nothing, object, outcome, plan, state, text, typed } from './words.ts';
 
 // No call here holds its target's turn. Each may take hours, and the engine goes on reading the lease meanwhile.
@@ -97,8 +99,14 @@ const about = shownBackup
   .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true })
   .extend({ target: name, takenAt: z.iso.datetime() });
 const taking = { id: name, state, launch, about, isLive: z.boolean().exactOptional(), to: text.exactOptional() };
+const ofFile = { args: z.tuple([name, text]), about: (target: string, file: string) => ({ target, backups: [file] }) };
 
-export const backups: CallRows<HostBackups> = {
+export interface CarriedBackups extends Omit<HostBackups, 'read'> {
+  /** Returns the id of a stream. */
+  readonly read?: (target: string, file: string) => Promise<string>;
+}
+
+export const backups: CallRows<CarriedBackups> = {
   take: {
     args: z.tuple([object({ ...location, ...taking })]),
     answer: outcome(backupFile),
@@ -118,6 +126,21 @@ export const backups: CallRows<HostBackups> = {
     ),
     about: (asked) => ({ target: asked.target, backups: [asked.backupRoot] }),
   },
-  remove: { args: z.tuple([name, text]), answer: nothing, about: (target, file) => ({ target, backups: [file] }) },
+  read: { ...ofFile, answer: text, optional: true },
+  remove: { ...ofFile, answer: nothing },
   discard: { args: z.tuple([name]), answer: nothing, about: () => ({}) },
 };
+
+/** The agent's end of `read`. */
+export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<CarriedBackups, 'read'> => ({
+  read: async (target, file) => streams.opener()(fromReadable(Readable.from(port.read(target, file)))),
+});
+
+/** The daemon's end. */
+export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): HostBackups => ({
+  ...calls,
+  async *read(target, file) {
+    if (calls.read === undefined) throw new Error('its agent is too old to send a backup');
+    yield* streams.read(await calls.read(target, file));
+  },
+});

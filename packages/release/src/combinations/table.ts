@@ -45,8 +45,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'access-log': OWN_MACHINE,
     haproxy: OWN_MACHINE,
     nginx: OWN_MACHINE,
-    // State
-    offsite: OWN_MACHINE,
     // Runtimes and builds
     systemd: PROCESS_DRIVER,
     container: OWN_MACHINE,

@@ -33,6 +33,7 @@ export const AGENT_POWERS = [
   'acme',
   'firewall',
   'backups',
+  'offsite',
   'restore',
   'migrations',
   'secrets',
