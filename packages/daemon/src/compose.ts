@@ -216,7 +216,11 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       keeper.stop();
       notifiers.stop();
       self.stop();
-      const backupsEnded = Promise.all([backups.scheduler.stop(), backups.uploader.stop(), drivers.backup.close()]);
+      const backupsEnded = Promise.all([
+        backups.scheduler.stop(),
+        backups.uploader.stop(),
+        drivers.hosts.local.endBackups(),
+      ]);
       engine.releases.endWaits();
       await Promise.all([drivers.agents.close(), server.close(), tenants.close(), telemetry.stop()]);
       adoptions.stop();

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import {
   type AcmeDriver,
-  type BackupDriver,
   type BootstrapCorrelator,
   CommitSubjects,
   checkReadable,
@@ -18,7 +17,6 @@ import {
   type RouteDispatch,
   type RouterDriver,
   readSecret,
-  type SqliteLease,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
@@ -74,8 +72,6 @@ export interface Drivers {
   /** The control group that is delegated to the fleet, if one is. */
   readonly delegated: string | null;
   readonly workload: ProcessDriver;
-  readonly lease: SqliteLease;
-  readonly backup: BackupDriver;
   /** The built-in router only. Operations on a single route go through `routes`. */
   readonly router: RouterDriver;
   readonly routes: RouteDispatch;
@@ -195,7 +191,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, backup, traffic, mover, linux } = host.drivers;
+  const { workload, traffic, mover, linux } = host.drivers;
   const { delegated, rehearsalSandbox } = linux;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
@@ -270,8 +266,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     packages,
     delegated,
     workload,
-    lease,
-    backup,
     router,
     routes,
     routeSettings: new RouteSettingsKeeper(context, hosts),

@@ -40,6 +40,8 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly clearExec: (run: string, activation: string) => Promise<void>;
   /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
   readonly beginAttending: () => void;
+  /** Aborts the backups under way, so that a stopping daemon does not wait for them. */
+  readonly endBackups: () => Promise<void>;
   /** Closes connections and files. Programs and helpers keep running. */
   readonly close: () => Promise<void>;
 }

@@ -91,6 +91,7 @@ export async function openHost<R extends Runtime>(
     },
     drivers,
     beginAttending: () => attending.begin(),
+    endBackups: () => backup.close(),
     async close() {
       traffic.close();
       channel.closeAll();

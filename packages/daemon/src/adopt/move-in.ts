@@ -63,7 +63,8 @@ export async function rehearseMove(
   const sealed = await drivers.release.seal(plan.value, signal, () => {});
   if (!sealed.ok) return sealed;
   const { release } = sealed.value;
-  const { scratch } = drivers.backup;
+  const { backup } = drivers.hosts.local.drivers;
+  const { scratch } = backup;
   const id = ids.fresh('adopt');
   const begunMs = clock.monotonicMs();
   return withOriginals<AdoptionRehearsal>(scratch, { id, stores, isLive: true }, signal, async (root) => {
@@ -72,7 +73,7 @@ export async function rehearseMove(
     const bytes = await packOriginals(root, { draft: `${file}.partial`, file, facts }, scratch.siteOf(id, signal));
     if (!bytes.ok) return bytes;
     const packedMs = clock.monotonicMs();
-    const checked = await drivers.backup.check({ id: `${id}-check`, file, state: restored ?? state }, signal);
+    const checked = await backup.check({ id: `${id}-check`, file, state: restored ?? state }, signal);
     if (!checked.ok) return checked;
     const checkedMs = clock.monotonicMs();
     // A restore first backs up what an earlier adoption has left in the state root.
@@ -106,7 +107,7 @@ export async function packForRestore(
   const file = join(await prepareBackupDirectory(directories, location), fileNameOf(facts));
   const id = machine.ids.fresh('adopt');
   const draft = join(dirname(file), `.${id}.partial`);
-  const { scratch } = deps.drivers.backup;
+  const { scratch } = deps.drivers.hosts.local.drivers.backup;
   const packed = await withOriginals(scratch, { id, stores, isLive: false, draft }, signal, (root) =>
     packOriginals(root, { draft, file, facts }, scratch.siteOf(id, signal)),
   );

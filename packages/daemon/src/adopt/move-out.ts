@@ -25,8 +25,9 @@ export async function returnState(
   }
   if (dryRun) return ok({ keptIn: [] });
   const owners = served?.launch.identity?.users.map(({ uid }) => uid) ?? [];
-  const site = drivers.backup.scratch.siteOf(id, signal);
-  const returned = await drivers.backup.inTurn(root, () => returnStores({ id, root, stores, owners }, site));
+  const { backup } = drivers.hosts.local.drivers;
+  const copying = backup.scratch.siteOf(id, signal);
+  const returned = await backup.inTurn(root, () => returnStores({ id, root, stores, owners }, copying));
   return returned.ok ? ok({ keptIn: returned.value }) : returned;
 }
 

@@ -117,7 +117,12 @@ export async function act(
       if (home !== undefined && home !== settings.machine) {
         return refused(refusal('service-elsewhere', `${moment.service} runs on ${home}.`));
       }
-      return backUpMoment({ context: deps.context, backup: deps.drivers.backup, bucket, copies }, moment, by, signal);
+      return backUpMoment(
+        { context: deps.context, backup: deps.drivers.hosts.local.drivers.backup, bucket, copies },
+        moment,
+        by,
+        signal,
+      );
     }
     case 'begin-update':
       return done(settings.machine, await told('update-begun', WHOLE_FLEET, {}, await region.beginUpdate()));
