@@ -29,9 +29,9 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { pino } from 'pino';
+import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
-import { restoreFleet } from './maintenance/restore.ts';
 import { archiverSite } from './maintenance/unpack.ts';
 import { listRecords } from './records.ts';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from './testing/golden.ts';

@@ -25,7 +25,7 @@ import { arrivalEnds, beginArrival, wakeWhenDue } from './region/arrive.ts';
 import { awayFromHome, underClaim } from './region/claim-checks.ts';
 import { beginReplica, beginScale, throughReplicas } from './replicas/joining.ts';
 import { decideScaling } from './replicas/scaling.ts';
-import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
+import { flagOverdue, restartGivesWay } from './restart/giving-way.ts';
 import { outOfShare, stagesGiveWay } from './rollout/leaving.ts';
 import { decideSite } from './site/decide-site.ts';
 import { withoutState } from './state/steps.ts';

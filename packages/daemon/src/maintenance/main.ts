@@ -4,10 +4,10 @@ import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
-import { backUpFleet } from './backup.ts';
+import { backUpFleet } from '../backups/fleet-backup.ts';
+import { restoreFleet } from '../backups/fleet-restore.ts';
 import type { MaintenanceContext } from './context.ts';
 import { checkFleet, recordedSince, regainRecords, returnRecords, saveRecords } from './records.ts';
-import { restoreFleet } from './restore.ts';
 import { verifyFleetBackup } from './unpack.ts';
 
 type Kind = keyof MaintenanceOrders;

@@ -7,6 +7,7 @@ import { CLAIM_FILE } from '@idunn/drivers';
 import { parseCredentials } from '@idunn/drivers/s3';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
@@ -17,7 +18,6 @@ import { listRecords } from '../records.ts';
 import { metadataOf } from '../region/settings.ts';
 import { builtLast } from '../verify/dossier.ts';
 import type { MaintenanceContext } from './context.ts';
-import { restoreFleet } from './restore.ts';
 
 /** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
 const workOf = ({ directory }: MaintenanceContext): string => join(directory, '.offsite-restore');

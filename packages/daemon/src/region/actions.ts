@@ -2,7 +2,7 @@ import { deleteRecords, type Requester, recordsOf, WHOLE_FLEET } from '@idunn/au
 import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
-import { backUpMoment } from './backup-at.ts';
+import { backUpMoment } from '../backups/from-region.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { forgetRegionKeys, noteLeft, readLeft } from './key.ts';

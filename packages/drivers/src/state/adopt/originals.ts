@@ -7,9 +7,9 @@ import { messageOf } from '../../system/errors.ts';
 import { SIDE_FILES } from '../../system/no-follow.ts';
 import type { CopyContext } from '../../system/run-program.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
-import type { BackupFacts } from '../backup/manifest.ts';
-import { runArchiver } from '../backup/run-archiver.ts';
-import type { Scratch } from '../backup/scratch.ts';
+import type { BackupFacts } from '../backups/manifest.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import type { Scratch } from '../backups/scratch.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 

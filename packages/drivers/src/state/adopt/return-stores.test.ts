@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { ok, systemTimers } from '@idunn/kernel';
-import { Scratch } from '../backup/scratch.ts';
+import { Scratch } from '../backups/scratch.ts';
 import { withOriginals } from './originals.ts';
 import { returnStores } from './return-stores.ts';
 

@@ -1,6 +1,6 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
-import type { BackupDriver } from '../backup/driver.ts';
+import type { BackupDriver } from '../backups/driver.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { MigrationTasks } from './tasks.ts';
 

@@ -14,8 +14,8 @@ import { http, RehearsalBench } from '../../runtime/process/rehearsal/testing/re
 import { createMigrationDriver } from '../../runtime/process/tasks/migration-driver.ts';
 import { codeOf, GROUPS, must, RELEASE } from '../../runtime/process/testing/bench.ts';
 import { findBubblewrap } from '../../system/sandbox/find.ts';
-import { listBackups } from '../backup/directory.ts';
-import { createBackupDriver } from '../backup/driver.ts';
+import { listBackups } from '../backups/directory.ts';
+import { createBackupDriver } from '../backups/driver.ts';
 import { asProgram, PECULIAR } from '../copy/testing/databases.ts';
 import { createSqliteLease } from '../sqlite-lease/driver.ts';
 

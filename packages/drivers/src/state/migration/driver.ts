@@ -3,9 +3,9 @@ import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idun
 import { messageOf } from '../../system/errors.ts';
 import { Turns } from '../../system/turns.ts';
 import { closeState, openState } from '../../system/user/door.ts';
-import { type BackupFile, backupAt } from '../backup/directory.ts';
-import { stateOf } from '../backup/restore.ts';
-import { backUpFor } from './backup.ts';
+import { backUpFor } from '../backups/before-migration.ts';
+import { type BackupFile, backupAt } from '../backups/directory.ts';
+import { stateOf } from '../backups/restore.ts';
 import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { rehearseChange } from './rehearse.ts';

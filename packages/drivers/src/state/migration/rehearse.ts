@@ -6,10 +6,10 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory } from '../../system/files.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
-import { stateOf } from '../backup/restore.ts';
-import { runArchiver } from '../backup/run-archiver.ts';
-import { unpackedIn } from '../backup/verify.ts';
-import { backUpFor } from './backup.ts';
+import { backUpFor } from '../backups/before-migration.ts';
+import { stateOf } from '../backups/restore.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import { unpackedIn } from '../backups/verify.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores } from './stores.ts';
 

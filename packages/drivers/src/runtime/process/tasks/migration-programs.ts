@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Plan, ReleasePort } from '@idunn/release';
-import { stateOf } from '../../../state/backup/restore.ts';
+import { stateOf } from '../../../state/backups/restore.ts';
 import {
   type MigrationStep,
   type MigrationTasks,

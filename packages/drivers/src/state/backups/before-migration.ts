@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import type { MigrationGrant } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { unlinkIfThere } from '../../system/files.ts';
-import { type BackupFile, fileNameOf } from '../backup/directory.ts';
-import type { BackupDriver } from '../backup/driver.ts';
-import { stateOf } from '../backup/restore.ts';
+import { type BackupFile, fileNameOf } from './directory.ts';
+import type { BackupDriver } from './driver.ts';
+import { stateOf } from './restore.ts';
 
 export interface BackupPlace {
   readonly id: string;

@@ -14,7 +14,7 @@ import {
   transaction,
 } from '../../testing/samples.ts';
 import { abortOf, follow, written } from '../testing/follow.ts';
-import { restartGivesWay } from './restoring.ts';
+import { restartGivesWay } from './giving-way.ts';
 
 const request = { kind: 'continuity', cause: 'died' } as const;
 const launching = transaction({ phase: 'activation-observed', subject: NEW.subject, launch: CANDIDATE }, { request });

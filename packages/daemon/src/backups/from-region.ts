@@ -8,11 +8,11 @@ import { prepareBackupDirectory } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
-import { backupSettings } from '../backups/settings.ts';
 import type { DaemonContext } from '../context.ts';
+import { required } from '../region/packages/context.ts';
+import { openManifest, PACKAGE_KEYS } from '../region/packages/manifest.ts';
 import { servedLast } from '../verify/dossier.ts';
-import { required } from './packages/context.ts';
-import { openManifest, PACKAGE_KEYS } from './packages/manifest.ts';
+import { backupSettings } from './settings.ts';
 
 export interface MomentDeps {
   readonly context: DaemonContext;

@@ -20,13 +20,13 @@ import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@i
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
+import { pathsIn } from '../maintenance/content.ts';
+import { type MaintenanceContext, scratchIn, withCopy } from '../maintenance/context.ts';
+import { addMissing, exchange, hasRecordsOrKeys } from '../maintenance/place.ts';
+import { unpackFleet } from '../maintenance/unpack.ts';
 import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier, servedLast } from '../verify/dossier.ts';
-import { pathsIn } from './content.ts';
-import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
-import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
-import { unpackFleet } from './unpack.ts';
 
 interface RestoreOrder {
   readonly file: string;

@@ -10,9 +10,9 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { Fleet, StateStore } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from './content.ts';
-import { copyStores, type MaintenanceContext, namesIn, scratchIn } from './context.ts';
-import { answerOf, archiverSite, unpackFleet } from './unpack.ts';
+import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../maintenance/content.ts';
+import { copyStores, type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
+import { answerOf, archiverSite, unpackFleet } from '../maintenance/unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */
 const ATTEMPTS = 3;

@@ -10,7 +10,7 @@ import type { CopiesDriver } from '@idunn/drivers/copies';
 import { NO_MINIO, startMinio } from '@idunn/drivers/testing';
 import { ok, type RecordValue, refusal, refused, systemTimers } from '@idunn/kernel';
 import { PackageMachines } from '../testing/package-machines.ts';
-import { backUpMoment } from './backup-at.ts';
+import { backUpMoment } from './from-region.ts';
 
 test('a moment becomes a backup that names the release and the schema of its time', { skip: NO_MINIO }, async (t) => {
   const bucket = await (await startMinio(t)).bucket();

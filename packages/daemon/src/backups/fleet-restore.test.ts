@@ -9,11 +9,11 @@ import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kern
 import { releaseDirectory } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
+import { checkFleet } from '../maintenance/records.ts';
 import { readRecord } from '../records.ts';
 import { bindingFor, put } from '../testing/package-machines.ts';
-import { backUpFleet } from './backup.ts';
-import { checkFleet } from './records.ts';
-import { restoreFleet } from './restore.ts';
+import { backUpFleet } from './fleet-backup.ts';
+import { restoreFleet } from './fleet-restore.ts';
 
 const golden = (kind: string) =>
   JSON.parse(readFileSync(new URL(`../../../authority/golden/${kind}-v1.json`, import.meta.url), 'utf8')).value;
