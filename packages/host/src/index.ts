@@ -1,4 +1,4 @@
-export { backupDirectory, prepareBackupDirectory } from './backups/directory.ts';
+export { backupDirectory, prepareBackupDirectory } from './backups/backups.ts';
 export type * from './backups/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';

@@ -116,7 +116,6 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/backups/take.ts`, rule: 'write', because: 'gives a whole backup its name' },
   { path: `${drivers}/state/backups/unpack.ts`, rule: 'write', because: 'unpacks backups' },
   { path: `${drivers}/state/backups/write-archive.ts`, rule: 'write', because: 'writes backup files' },
-  { path: `${drivers}/state/backups/new-rows.ts`, rule: 'write', because: 'makes the stores that a backup lacks' },
   { path: `${drivers}/state/backups/restore.ts`, rule: 'write', because: 'brings a backup to the disk of its state' },
   { path: `${drivers}/state/migration/grant-store.ts`, rule: 'write', because: 'records what became of a grant' },
   {
@@ -125,8 +124,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'writes into the log of a migration',
   },
   { path: `${drivers}/state/sqlite-lease/exchange.ts`, rule: 'write', because: 'exchanges the stores of a state' },
-  { path: 'packages/host/src/backups/backups.ts', rule: 'write', because: 'deletes old backups' },
-  { path: 'packages/host/src/backups/directory.ts', rule: 'write', because: 'makes the default directory of backups' },
+  { path: 'packages/host/src/backups/backups.ts', rule: 'write', because: 'makes their directory, deletes old ones' },
   { path: `${drivers}/runtime/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
   { path: `${drivers}/system/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   {

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
-import { stat, unlink } from 'node:fs/promises';
+import { mkdir, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { RestorePort } from '@idunn/authority';
+import { type RestorePort } from '@idunn/authority';
 import {
   type BackupDriver,
   backupAt,
@@ -12,9 +12,9 @@ import {
   type SqliteLease,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
-import type { HostOptions } from '../options.ts';
-import { backupDirectory, directoryFinder, prepareBackupDirectory } from './directory.ts';
-import type { HostBackupRequest, HostBackups } from './port.ts';
+import { type Directories } from '@idunn/release';
+import { type HostOptions } from '../options.ts';
+import { type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
 
 /** Creates the ports that back up and restore the states of this machine, and the driver behind both. */
 export function openBackups(
@@ -63,3 +63,20 @@ export function openBackups(
 async function assertBackupOf(target: string, file: string): Promise<void> {
   if ((await backupAt(file)).manifest.target !== target) throw new Error(`${file} is not a backup of ${target}`);
 }
+
+export const backupDirectory = ({ state }: Directories, { target, backupRoot }: BackupLocation): string =>
+  backupRoot ?? join(state, 'backups', target);
+
+/**
+ * Returns the directory for a new backup. Idunn creates only its own, because a missing `backupRoot` may be a disk that
+ * is not mounted. If the directory is missing, the driver reports that when it writes there.
+ */
+export async function prepareBackupDirectory(directories: Directories, location: BackupLocation): Promise<string> {
+  const directory = backupDirectory(directories, location);
+  if (location.backupRoot === undefined) await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});
+  return directory;
+}
+
+/** The same, in the form that the drivers take. */
+export const directoryFinder = (directories: Directories) => (target: string, backupRoot?: string) =>
+  prepareBackupDirectory(directories, { target, ...(backupRoot !== undefined && { backupRoot }) });

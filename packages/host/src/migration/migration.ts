@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { MigrationPort } from '@idunn/authority';
 import { type BackupDriver, createMigrationDriver, type SqliteLease } from '@idunn/drivers';
 import type { ReleasePort } from '@idunn/release';
-import { directoryFinder } from '../backups/directory.ts';
+import { directoryFinder } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 

@@ -3,10 +3,9 @@ import { text } from 'node:stream/consumers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
 import type { BackupManifest } from './manifest.ts';
-import { writeNewRows } from './new-rows.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
 import type { ArchiverAnswer, ArchiverOrders } from './run-archiver.ts';
-import { unpack } from './unpack.ts';
+import { unpack, writeNewRows } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
 
 /** Packs and unpacks backups in a process of its own, so that neither takes the daemon's time or memory. */

@@ -1,9 +1,13 @@
-import { readFileSync, realpathSync, statfsSync } from 'node:fs';
+import { accessSync, constants, readFileSync, realpathSync, statfsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { type StateContract } from '@idunn/release';
+import { messageOf } from '../../system/errors.ts';
+import { pinDirectory } from '../../system/no-follow.ts';
+import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
-import type { BackupManifest } from './manifest.ts';
-import { whyImmovable } from './movable.ts';
+import { inspectRoot } from '../sqlite-lease/store-file.ts';
+import { type BackupManifest } from './manifest.ts';
 
 /** For the lease file, the owner claim, and what the service writes until it has stopped. */
 const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
@@ -43,3 +47,33 @@ export function obstaclesTo(state: StateContract, scratch: string, size: Size): 
   const obstacle = whyImmovable(state) ?? whyNoRoomBeside(state, scratch, size);
   return obstacle === null ? [] : [`${REFUSED} ${obstacle.reason} ${obstacle.remedy}`];
 }
+
+/** Why the stores of a state could not be exchanged by renaming; `null` if they can. An exchange cannot turn back. */
+export function whyImmovable({ root, stores }: StateContract): Refusal | null {
+  const inspected = inspectRoot(root);
+  if (!inspected.ok) return inspected.refusal;
+  const above = claimedAbove(root);
+  if (above !== null)
+    return refusal('state-roots-overlap', `The state root ${root} lies inside ${above}, which is claimed.`);
+  const real = realpathSync(root);
+  const isWithin = (inner: string, outer: string): boolean => `${inner}/`.startsWith(`${outer}/`);
+  const mounts = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).filter(({ point }) =>
+    point.startsWith(`${real}/`),
+  );
+  for (const { path } of stores) {
+    const store = join(real, path);
+    const mount = mounts.find(({ point }) => isWithin(store, point) || isWithin(point, store));
+    if (mount !== undefined) return immovable(store, `${mount.point} is a mount point`);
+    try {
+      accessSync(root, constants.W_OK);
+      using directory = pinDirectory(root, dirname(path));
+      if (directory !== null) accessSync(join(real, dirname(path)), constants.W_OK);
+    } catch (error) {
+      return immovable(store, messageOf(error));
+    }
+  }
+  return null;
+}
+
+const immovable = (store: string, because: string): Refusal =>
+  refusal('store-immovable', `The store ${store} cannot be replaced: ${because}.`);

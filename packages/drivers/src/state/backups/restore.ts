@@ -12,12 +12,11 @@ import { takeBack } from '../../system/user/give.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
 import { type BackupFile, backupAt, fileNameOf } from './directory.ts';
-import { whyImmovable } from './movable.ts';
-import type { NewRow } from './new-rows.ts';
-import { whyNoRoomBeside } from './obstacles.ts';
+import { whyImmovable, whyNoRoomBeside } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { isComplete, takeBackup } from './take.ts';
+import type { NewRow } from './unpack.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
 export interface RestoreDeps {

@@ -8,10 +8,9 @@ import { removeTree } from '@idunn/kernel/ownership';
 import * as fc from 'fast-check';
 import { copyState } from '../copy/copy-state.ts';
 import { asProgram } from '../copy/testing/databases.ts';
-import { writeNewRows } from './new-rows.ts';
 import { FACTS, STATE } from './testing/state.ts';
 import { databases, describe, plant, trees } from './testing/trees.ts';
-import { unpack } from './unpack.ts';
+import { unpack, writeNewRows } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
 
 const RUNS = { seed: Number(process.env['SEED'] ?? 1), numRuns: Number(process.env['RUNS'] ?? 12) };

@@ -2,7 +2,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { type CopyContext, type Failed, runProgram } from '../../system/run-program.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
-import type { NewRow } from './new-rows.ts';
+import type { NewRow } from './unpack.ts';
 
 const ARCHIVER = new URL(import.meta.url.endsWith('.ts') ? './archiver.ts' : './archiver.js', import.meta.url);
 

@@ -1,6 +1,7 @@
 import {
   chmodSync,
   closeSync,
+  existsSync,
   fchmodSync,
   ftruncateSync,
   futimesSync,
@@ -14,12 +15,15 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { type StateContract } from '@idunn/release';
 import { isErrno, messageOf } from '../../system/errors.ts';
+import { leaseCarriers } from '../../system/user/lease-carriers.ts';
+import { openAnySchema } from '../copy/copy-database.ts';
 import { damageIn, RESERVE_BYTES } from '../copy/copy-state.ts';
 import { CopyFindings } from '../copy/findings.ts';
 import { writeSparse } from '../copy/sparse.ts';
-import { whyUnfit } from './fit.ts';
+import { isEncrypted } from '../copy/sqlite-files.ts';
+import { CREATE_TABLES, HAS_TABLES, INSERT_ROW } from '../sqlite-lease/tables.ts';
 import { type ArchiveEntry, type BackupManifest, type EntryDetails, withWarnings } from './manifest.ts';
 import { readArchive } from './read-archive.ts';
 
@@ -104,4 +108,57 @@ function oddStore(to: string, { stores }: StateContract): string | null {
     }
   }
   return null;
+}
+
+/** Why a backup cannot become this state; `null` if it can. Its fleet and its machine do not matter. */
+function whyUnfit(backup: BackupManifest, state: StateContract): Refusal | null {
+  if (backup.stateId !== state.stateId) {
+    const whose = `the state ${backup.stateId} of ${backup.fleet}/${backup.target}`;
+    return refusal('backup-foreign', `The backup holds ${whose}, not the state ${state.stateId}.`);
+  }
+  const remedy = `Deploy a build that opens it first. The backup was taken under commit ${backup.revision}.`;
+  if (!state.accepts.includes(backup.stateSchema)) {
+    const reason = `The backup has the schema ${backup.stateSchema}; the build accepts ${state.accepts.join(', ')}.`;
+    const migrated = ' If a migration lies between, run idunn down, restore, and then idunn up.';
+    return refusal('backup-not-accepted', reason, { remedy: remedy + migrated });
+  }
+  const odd = backup.stores.find(
+    (its) => !state.stores.some(({ kind, path }) => kind === its.kind && path === its.path),
+  );
+  if (odd === undefined) return null;
+  const reason = `The backup has the ${odd.kind} store ${odd.path}, which the build does not declare.`;
+  return refusal('backup-not-accepted', reason, { remedy });
+}
+
+export interface NewRow {
+  readonly epoch: number;
+  readonly stateSchema: string;
+}
+
+/**
+ * Gives the private copy of a state its lease rows, which name nobody (I1). A store that the backup lacks begins empty.
+ * A database that carries no row now, but did once, gets the new one too: its program may compare rows again one day.
+ */
+export function writeNewRows(copy: string, state: StateContract, row: NewRow): void {
+  const carriers = leaseCarriers(state);
+  for (const store of new Set([...state.stores, ...carriers])) {
+    const path = join(copy, store.path);
+    const carries = carriers.includes(store);
+    mkdirSync(store.kind === 'files' ? path : dirname(path), { recursive: true, mode: 0o700 });
+    if (carries) closeSync(openSync(path, 'a', 0o600));
+    if (store.kind === 'sqlite' && existsSync(path)) writeRow(path, state.stateId, row, carries);
+  }
+}
+
+function writeRow(file: string, stateId: string, { epoch, stateSchema }: NewRow, carries: boolean): void {
+  if (!carries && isEncrypted({ name: file, isForeign: false })) return;
+  const database = openAnySchema(file, 0);
+  try {
+    if (carries) database.exec(`PRAGMA journal_mode = WAL; ${CREATE_TABLES}`);
+    else if (database.prepare(HAS_TABLES).get()?.['tables'] !== 2) return;
+    database.exec('DELETE FROM idunn_lease; DELETE FROM idunn_nonce');
+    database.prepare(INSERT_ROW).run(stateId, epoch, null, null, stateSchema);
+  } finally {
+    database.close();
+  }
 }

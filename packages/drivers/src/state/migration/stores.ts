@@ -10,7 +10,7 @@ import { SIDE_FILES } from '../../system/no-follow.ts';
 import type { CopyContext } from '../../system/run-program.ts';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
-import { whyImmovable } from '../backups/movable.ts';
+import { whyImmovable } from '../backups/obstacles.ts';
 import { carry, stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { runCopier } from '../copy/run-copier.ts';
