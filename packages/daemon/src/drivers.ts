@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import {
   type AcmeDriver,
-  type BackupDriver,
   type BootstrapCorrelator,
   CommitSubjects,
   checkReadable,
@@ -16,7 +15,6 @@ import {
   type RouteDispatch,
   type RouterDriver,
   readSecret,
-  type SqliteLease,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
@@ -69,8 +67,6 @@ export interface Drivers {
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
-  readonly lease: SqliteLease;
-  readonly backup: BackupDriver;
   /** The built-in router only. Operations on a single route go through `routes`. */
   readonly router: RouterDriver;
   readonly routes: RouteDispatch;
@@ -189,7 +185,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { lease, backup, traffic, mover, linux } = host.drivers;
+  const { traffic, mover, linux } = host.drivers;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
   const local = host.release;
@@ -262,8 +258,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     packages,
-    lease,
-    backup,
     router,
     routes,
     routeSettings: new RouteSettingsKeeper(context, hosts),

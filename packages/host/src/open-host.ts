@@ -96,6 +96,7 @@ export async function openHost<R extends Runtime>(
     },
     drivers,
     beginAttending: () => attending.begin(),
+    endBackups: () => backup.close(),
     async close() {
       traffic.close();
       channel.closeAll();

@@ -20,6 +20,9 @@ import { type BackupSettings, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
+/** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
+const RECENT_ENTRIES = 100;
+
 export interface BackupOrder {
   readonly target: string;
   readonly kind: 'manual' | 'scheduled';
@@ -111,7 +114,7 @@ export class BackupKeeper {
   }
 
   async list(target: string, { location }: BackupSettings): Promise<Outcome<LocatedBackups>> {
-    const backups = await this.#backupsOf(target);
+    const backups = await this.backupsOf(target);
     return backups.ok ? backups.value.list(location).catch(asRefused) : backups;
   }
 
@@ -144,7 +147,7 @@ export class BackupKeeper {
     const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
     const lastSound = sound.includes(newest) ? newest : sound[0];
     const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
-    const backups = await this.#backupsOf(target);
+    const backups = await this.backupsOf(target);
     for (const { file } of older.slice(settings.keep - 1)) {
       if (file === lastSound || !backups.ok) continue;
       await backups.value.remove(target, file);
@@ -152,9 +155,15 @@ export class BackupKeeper {
     }
   }
 
-  /** Records the backup that a deployment took, and prunes. Those before a change of the schema stay for ever. */
-  async note({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
+  /** Records a deployment's backup once. After a crash the engine asks again, and the host returns the same file. */
+  async recordOnce(target: string, taken: MigrationBackup): Promise<void> {
+    const recent = await this.#context.store.history({ subject: target, newestFirst: true, limit: RECENT_ENTRIES });
+    if (recent.some(({ kind, body }) => kind === 'backup.taken' && Object(body).file === taken.file)) return;
     await this.record(IDUNN, 'backup.taken', target, { ...taken });
+  }
+
+  /** Deletes the oldest backups of deployments. Those before a change of the schema stay for ever. */
+  async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
     if (!keepsSchema) return;
     // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
     const cut = (await readRecord(this.#context.store, 'target', target))?.cut;
@@ -162,7 +171,7 @@ export class BackupKeeper {
   }
 
   /** The backups are on the machine that served the target last, or else on that of its binding. */
-  async #backupsOf(target: string): Promise<Outcome<HostBackups>> {
+  async backupsOf(target: string): Promise<Outcome<HostBackups>> {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding.node;
     return this.#backupsOn((await this.servedPlan(target))?.machine ?? bound ?? this.#context.machine.name, target);
   }

@@ -11,7 +11,7 @@ import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
-import { backups, migration, restore } from './state-calls.ts';
+import { backups, type CarriedBackups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
 import { type CarriedTransfers, transferRows } from './transfer-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
@@ -20,13 +20,14 @@ import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } fr
 
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
-  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec' | 'transfers'>> {
+  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec' | 'transfers' | 'backups'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
   readonly route: CarriedRoute;
   readonly exec: CarriedExec;
   readonly transfers: CarriedTransfers;
+  readonly backups: CarriedBackups;
   readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */

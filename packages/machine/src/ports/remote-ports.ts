@@ -18,6 +18,7 @@ import { remoteExec } from './exec-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
 import type { SealSecret } from './secret-calls.ts';
+import { remoteBackups } from './state-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
 import { remoteTransfers } from './transfer-calls.ts';
@@ -209,6 +210,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
   const streamed: Partial<AgentPorts> = {
     exec: remoteExec(stub('exec'), streams),
     transfers: remoteTransfers(stub('transfers'), streams),
+    backups: remoteBackups(stub('backups'), streams),
   };
   for (const port of OPTIONAL_PORTS) {
     const calls = streamed[port] ?? stub(port);

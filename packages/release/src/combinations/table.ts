@@ -29,10 +29,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'access-log': OWN_MACHINE,
     haproxy: OWN_MACHINE,
     nginx: OWN_MACHINE,
-    // State
-    migration: MIGRATE_AT_START,
-    'release-command': START_SCRIPT,
-    offsite: OWN_MACHINE,
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,
