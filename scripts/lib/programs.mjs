@@ -39,6 +39,7 @@ export const AGENT_PROGRAMS = [
   'drivers/runtime/process/gate/port-relay',
   'drivers/state/sqlite-lease/worker',
   'drivers/traffic/acme/orderer',
+  'drivers/traffic/sites/server/main',
   'release/audit/thread',
   'router/main',
 ];

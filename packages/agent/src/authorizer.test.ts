@@ -117,7 +117,7 @@ test('a state lies in the directory or a place, never in the agent’s own files
   assert.equal(await at(join(directory, 'data'), [{ id: 'a', kind: 'files', path: '../agent' }]), 'agent-not-granted');
 });
 
-test('a route needs its powers and its certificate files, and only the built-in router carries it', async (t) => {
+test('a route needs its powers and its certificate files, and a proxy needs its own', async (t) => {
   const { authorize, codeOf, write } = machine(t, 'targets = ["ghostlight"]');
   const stage = (more: object) => ({
     method: 'route.stage',
@@ -131,6 +131,7 @@ test('a route needs its powers and its certificate files, and only the built-in 
   write(...ALL);
   assert.equal(await codeOf(stage({})), null);
   assert.equal(await codeOf(stage({ proxy: { driver: 'haproxy' } })), 'agent-not-granted');
+  assert.equal(await codeOf(stage({ inRegion: true })), 'agent-not-granted');
   assert.equal(await codeOf({ method: 'certificates.order' }), 'agent-not-granted');
 });
 

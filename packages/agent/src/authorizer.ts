@@ -15,7 +15,8 @@ export interface AuthorizerContext extends Pick<AgentHome, 'config' | 'directory
 /**
  * Methods that only read or clear the agent's own records. The engine calls them for any target bound to this machine.
  */
-const OWN_RECORDS = /^workload\.(?:find|running|isParentGone|retire)$|^upkeep\.(?:logs|attended|removeFiles)$/;
+const OWN_RECORDS =
+  /^workload\.(?:find|running|isParentGone|retire)$|^upkeep\.(?:logs|attended|removeFiles)$|^site\.isRouted$/;
 
 /**
  * Authorizes every call. A call that builds or starts something needs the current grants. A target that was once
@@ -28,10 +29,10 @@ export function createAuthorizer(
     const { method, plan, launch, target, state } = call;
     if (method === 'host.look' || OWN_RECORDS.test(method)) return null;
     const route = plan?.route ?? call.route;
-    if (route?.proxy !== undefined || route?.inRegion === true) {
-      return refusal('agent-not-granted', `The agent of ${context.machine} runs only the built-in router.`);
+    if (route?.inRegion === true) {
+      return refusal('agent-not-granted', `The agent of ${context.machine} is no member of a region.`);
     }
-    const begins = method.startsWith('release.') ? plan !== undefined : (launch ?? call.route) !== undefined;
+    const begins = /^(?:release|site)\./.test(method) ? plan !== undefined : (launch ?? call.route) !== undefined;
     const called = powersOfCall(method);
     const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
     const needs = needsOf(

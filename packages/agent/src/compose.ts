@@ -5,7 +5,7 @@ import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
-import { localPackages, type Plan, plannedSecrets } from '@idunn/release';
+import { type AnyPlan, isStaticPlan, localPackages, plannedSecrets } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
@@ -27,6 +27,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'workload.stop',
   'upkeep.removeState',
   'exec.start',
+  'site.flip',
   'restore.replace',
   'migration.run',
 ]);
@@ -85,8 +86,14 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       }),
     },
     settings() {
-      const { containers, nomad, checker } = config.read().granted;
-      return { ...(containers && { containers }), ...(nomad && { nomad }), ...(checker && { checkers: checker }) };
+      const { containers, nomad, checker, haproxy, nginx } = config.read().granted;
+      return {
+        ...(haproxy && { haproxy }),
+        ...(nginx && { nginx }),
+        ...(containers && { containers }),
+        ...(nomad && { nomad }),
+        ...(checker && { checkers: checker }),
+      };
     },
     settingsFile: `${config.file} on ${machine}`,
     hidden: () => [config.file, home.directory],
@@ -100,7 +107,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const host = await openHost(options, (context) => system.drivers(context));
   const { drivers, facts: ownFacts, logs, upkeep, backups, beginAttending, close, ...served } = host;
   const { workload, attendant, traffic } = drivers;
-  const { route, routeSettings, certificates, ...everywhere } = served;
+  const { route, routeSettings, certificates, traffic: _, site, ...everywhere } = served;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
   await watchLaunched(workload, log);
@@ -108,18 +115,13 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   await traffic.resume();
   if (config.read().granted.powers.includes('containers')) drivers.linux?.endLeftoverBuilds();
 
-  async function accepts(plan: Plan): Promise<Outcome<'accepted'>> {
+  async function accepts(plan: AnyPlan): Promise<Outcome<'accepted'>> {
     if (plan.package === undefined && system.findProgram('git') === null) {
       const remedy = `Install git on ${machine}, and start its agent again.`;
       return refused(refusal('program-missing', `The agent of ${machine} finds no git in its PATH.`, { remedy }));
     }
-    const fits = drivers.accepts?.(plan);
+    const fits = isStaticPlan(plan) ? null : drivers.accepts?.(plan);
     if (fits?.ok === false) return fits;
-    const nft = plan.route?.firewall && (await (await import('@idunn/drivers/firewall')).tryFirewall(options.name));
-    if (nft && nft.kind !== 'usable') {
-      const reason = `${plan.target} needs the driver nftables on ${machine}: ${nft.because}`;
-      return refused(refusal('driver-unavailable', reason, { remedy: nft.remedy }));
-    }
     const readable = await checkReadable(plan.target, plannedSecrets(plan), secrets);
     return readable.ok ? ok('accepted') : readable;
   }

@@ -14,7 +14,9 @@ import {
   migrationRuns,
   type Plan,
   plannedSecrets,
+  type SiteContract,
   type StateContract,
+  sitePaths,
   withCommandSecrets,
 } from '@idunn/release';
 import type { AgentHome } from './home.ts';
@@ -25,7 +27,7 @@ export interface AgentNeeds {
   readonly target?: string | undefined;
   readonly powers?: readonly AgentPower[];
   readonly programs: readonly string[];
-  /** State roots, secret and certificate files, mounts and devices. */
+  /** State roots, secret and certificate files, the places of static releases, mounts and devices. */
   readonly paths: readonly string[];
 }
 
@@ -37,13 +39,14 @@ interface Asked {
   readonly runners?: Plan['runners'];
   readonly transition?: NonNullable<Plan['transition']>;
   readonly route?: Plan['route'];
+  readonly site?: SiteContract;
   readonly paths?: readonly string[] | undefined;
   readonly contracts?: NonNullable<Plan['contracts']>;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
-  const { target, launch, state, health, route, runners = {} } = asked;
+  const { target, launch, state, health, route, site, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const runs = changesState(asked) ? migrationRuns(asked) : [];
@@ -68,6 +71,7 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
       ...confined.flatMap(({ mounts, devices = [] }) => [...mounts.map(({ source }) => source), ...devices]),
       ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),
+      ...(site === undefined ? [] : sitePaths(site)),
       ...(asked.paths ?? []),
     ],
   };

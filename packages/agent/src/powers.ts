@@ -1,6 +1,14 @@
-import { type AgentPower, type LaunchContract, type Plan, plannedSecrets, withCommandSecrets } from '@idunn/release';
+import { carrierFor } from '@idunn/drivers';
+import {
+  type AgentPower,
+  type LaunchContract,
+  type Plan,
+  plannedSecrets,
+  type StaticPlan,
+  withCommandSecrets,
+} from '@idunn/release';
 
-type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts'>> & {
+type Asked = Partial<Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts'> & Pick<StaticPlan, 'site'>> & {
   readonly launch?: LaunchContract | undefined;
 };
 
@@ -30,6 +38,9 @@ const BY_PLAN: readonly (readonly [AgentPower, (asked: Asked) => boolean])[] = [
   ['route', ({ route }) => Boolean(route)],
   ['acme', ({ route }) => route?.tls?.acme === true],
   ['firewall', ({ route }) => route?.firewall === true],
+  ['haproxy', ({ route }) => carrierFor(route ?? {}) === 'haproxy'],
+  ['nginx', ({ route }) => carrierFor(route ?? {}) === 'nginx'],
+  ['static', ({ site }) => site !== undefined],
 ];
 
 /** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
@@ -39,6 +50,7 @@ const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
   'keys.newest': 'keys',
   'keys.rotate': 'keys',
   exec: 'exec',
+  'traffic.tryFirewall': 'firewall',
   'certificates.order': 'acme',
   backups: 'backups',
   restore: 'restore',

@@ -131,13 +131,13 @@ export function silence(since: string, nowMs: number): string {
 }
 
 /** Whether something of a target may run on a machine that Idunn cannot see. */
-export function isOutOfSight({ machine, admitted, transaction, incidents }: Sighted): boolean {
-  if (machine === undefined || (admitted ?? transaction) === null) return false;
+export function isOutOfSight({ machine, admitted, static: site, transaction, incidents }: Sighted): boolean {
+  if (machine === undefined || (admitted ?? site ?? transaction) === null) return false;
   // The engine notices an unanswered call before the connection counts as lost.
   return machine.state !== 'attached' || incidents.some(({ code }) => code === 'agent-silent');
 }
 
-type Sighted = DeepReadonly<Pick<TargetStatus, 'machine' | 'admitted' | 'transaction' | 'incidents'>>;
+type Sighted = DeepReadonly<Pick<TargetStatus, 'machine' | 'admitted' | 'static' | 'transaction' | 'incidents'>>;
 
 export const silenceNote = (machine: string, since: string, nowMs: number): { what: string; more: string } => ({
   what: `${machine} has been silent for ${silence(since, nowMs)}.`,

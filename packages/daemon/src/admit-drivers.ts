@@ -21,7 +21,7 @@ export async function admitDrivers(
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
   const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
-    usesOf(context, host, of.launch?.manager?.driver, of.route, runners);
+    usesOf(host, of.launch?.manager?.driver, of.route, runners);
   // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
   // deployment waits.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));

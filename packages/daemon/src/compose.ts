@@ -103,6 +103,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const telemetry = composeTelemetry(context, {
     ...drivers,
     attendant: drivers.hosts.local.attendant,
+    router: drivers.hosts.local.router,
     engine,
     certificates,
     region,
@@ -185,7 +186,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       const begunMs = context.machine.clock.monotonicMs();
       // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
       await region.inTurn(() => region.open());
-      await drivers.hosts.local.drivers.traffic.resume();
+      await drivers.hosts.local.resumeTraffic();
       await engine.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
@@ -302,9 +303,9 @@ async function engineOver(
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,
-        router: drivers.router.link,
+        router: drivers.hosts.local.router.link,
         attendant: drivers.hosts.local.attendant.link,
-        'file-server': drivers.hosts.local.drivers.traffic.fileServer.link,
+        'file-server': drivers.hosts.local.fileServer.link,
       },
     },
     {

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import {
-  type AcmeDriver,
   type BackupDriver,
   type BootstrapCorrelator,
   CommitSubjects,
@@ -15,8 +14,6 @@ import {
   type ObserverDriver,
   type ProcessDriver,
   type Reading,
-  type RouteDispatch,
-  type RouterDriver,
   readSecret,
   type SqliteLease,
 } from '@idunn/drivers';
@@ -53,7 +50,6 @@ import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { packagesOn } from './registry/packages.ts';
-import { barFor } from './routes/bar.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { builtLast } from './verify/dossier.ts';
 
@@ -76,11 +72,7 @@ export interface Drivers {
   readonly workload: ProcessDriver;
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
-  /** The built-in router only. Operations on a single route go through `routes`. */
-  readonly router: RouterDriver;
-  readonly routes: RouteDispatch;
   readonly routeSettings: RouteSettingsKeeper;
-  readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
   /** Finds the sandbox that confines a rehearsal to its copy, or the reason why none is available. */
@@ -156,7 +148,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(context.store)),
     otherMachine: (name) => agents.forPlanning(name),
     machineFacts: {
-      barTo: (address, target) => barFor({ router, routes }, fleet.last.fleet, target, address),
       carried: async (target) => (await (await packaged())?.secretNames(target)) ?? [],
     },
     installed: [
@@ -196,7 +187,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { workload, lease, backup, traffic, mover, linux } = host.drivers;
+  const { workload, lease, backup, mover, linux } = host.drivers;
   const { delegated, rehearsalSandbox } = linux;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
@@ -231,15 +222,14 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       });
     },
   };
-  const routing = await traffic.router.start();
+  const routing = await host.router.start();
   if (!routing.ok) return routing;
-  const router: RouterDriver = traffic.router.driver;
-  const routes: RouteDispatch = {
-    ...traffic.routes,
-    stage: async (target, route, members) =>
-      traffic.routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
+  const route: typeof host.route = {
+    ...host.route,
+    stage: async (target, contract, members) =>
+      host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
   };
-  const hosts: Hosts = createHosts(context, agents, { ...host, release, route: routes }, packages);
+  const hosts: Hosts = createHosts(context, agents, { ...host, release, route }, packages);
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -274,10 +264,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     workload,
     lease,
     backup,
-    router,
-    routes,
     routeSettings: new RouteSettingsKeeper(context, hosts),
-    acme: traffic.acme,
     link,
     bootstrap,
   };

@@ -49,12 +49,12 @@ import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
-import { allowChecks, fileServerChecks } from './routes/checks.ts';
+import { proxyChecks, trafficChecks } from './routes/checks.ts';
 import { routeParts } from './routes/parts.ts';
 import { secretParts } from './secrets.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
-import { driverChecks, proxyChecks } from './trials.ts';
+import { driverChecks } from './trials.ts';
 import { upcoming } from './upcoming.ts';
 import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
@@ -70,13 +70,13 @@ export function apiParts(
   telemetry: Telemetry,
   isObserverCurrent: () => boolean,
 ): Omit<ApiParts, 'backups' | 'ending'> {
-  const { machine, fleet, store, keyring, directories, authority } = context;
+  const { machine, fleet, store, keyring, directories } = context;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();
   const { local } = drivers.hosts;
   const observerStarted = firstLink(drivers.link, machine);
   const helpers = async (): Promise<Pick<Version, 'helpers' | 'outdated'>> => {
-    const router = await drivers.router.look();
+    const router = await local.router.look();
     const observer = await engine.target(OBSERVER_TARGET);
     const attendant = await local.attendant.status();
     const isCurrent = {
@@ -97,10 +97,8 @@ export function apiParts(
     store,
     engine,
     drivers,
-    releases: directories.releases,
     timers: machine.timers,
     machines: context.machines,
-    authorityKeys: [authority.record],
     async observerPublicKey() {
       const key = await keyring.signer(OBSERVER_TARGET);
       return key.ok ? key.value.record.publicKey : null;
@@ -239,8 +237,7 @@ export function apiParts(
     doctor: async () => [
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
       ...(await driverChecks(context, drivers.hosts)),
-      ...(await proxyChecks(context, drivers.routes)),
-      ...(await allowChecks(drivers.hosts.local.drivers.traffic.routes.firewall())),
+      ...(await proxyChecks(context, drivers.hosts)),
       ...(await certificates.doctor()),
       ...telemetry.doctor(),
     ],
@@ -288,17 +285,6 @@ async function doctorChecks(
     'clocks',
     `durations by the monotonic clock of boot ${clock.bootId}; the wall clock is only for display`,
   );
-  const router = await drivers.router.look();
-  const routing: DoctorCheck = router.ok
-    ? router.value.outdated
-      ? {
-          check: 'router',
-          verdict: 'note',
-          detail: `pid ${router.value.pid} runs a build other than the installed one`,
-          remedy: null,
-        }
-      : good('router', `pid ${router.value.pid} answers`)
-    : { check: 'router', verdict: 'bad', detail: router.refusal.reason, remedy: router.refusal.remedy };
   const own = fleetOn(fleet.last.fleet, machine.name);
   const targetsWith = (has: (binding: Binding) => boolean): string[] =>
     [...own.bindings].flatMap(([target, { binding }]) => (has(binding) ? [target] : []));
@@ -311,10 +297,9 @@ async function doctorChecks(
   return [
     history,
     clocks,
-    routing,
+    ...(await trafficChecks({ fleet, machine }, drivers.hosts)),
     observing,
     await doctor.attendant(),
-    ...(await fileServerChecks(drivers.hosts.local.drivers.traffic.fileServer)),
     ...(await doctor.sandboxes({
       building: targetsWith(({ runner }) => Object.values(runner).some(({ kind }) => kind === 'bubblewrap')),
       stateful: targetsWith(({ state }) => state !== undefined),

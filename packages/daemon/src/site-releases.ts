@@ -3,6 +3,7 @@ import {
   flipsOf,
   type ReleasesApi,
   type SiteFlip,
+  type SitePort,
   servedSite,
   type TargetRecord,
   whyLinkBarsRollback,
@@ -13,6 +14,7 @@ import type { DeepReadonly, Releases } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { planChanges, type StaticPlan } from '@idunn/release';
 import type { Drivers } from './drivers.ts';
+import { asRefused, notAttached } from './machines/refusals.ts';
 import { type RecordReader, readRecord, readStaticPlan } from './records.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
@@ -25,7 +27,7 @@ export function siteReleases(
   drivers: Pick<Drivers, 'release' | 'hosts'>,
   lives: Pick<ReleasesApi, 'barred'>,
 ) {
-  const { site: port } = drivers.hosts.local.drivers.traffic;
+  const siteOf = ({ machine }: StaticPlan): SitePort | undefined => drivers.hosts.on(machine).site;
 
   /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
@@ -37,10 +39,12 @@ export function siteReleases(
     if (plan === null || served === null) {
       return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
     }
-    const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await port.link(served));
+    const site = siteOf(plan);
+    if (site === undefined) return refused(notAttached(plan.machine));
+    const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await site.link(served));
     if (why !== null) return refused(why);
     const retained = await drivers.release.planAny({ target: record.target, retained: { plan, release } }, signal);
-    const checked = retained.ok ? await port.check({ id, plan, release }, signal) : retained;
+    const checked = retained.ok ? await site.check({ id, plan, release }, signal) : retained;
     return checked.ok ? ok(plan) : checked;
   }
 
@@ -50,7 +54,7 @@ export function siteReleases(
       const listed: Listed[] = [];
       for (const [index, flip] of flipsOf(record).entries()) {
         const { directory, build, revision: commit, release, transaction, flippedAt } = flip;
-        const planned = await planOf(record, flip, signal);
+        const planned = await planOf(record, flip, signal).catch(asRefused);
         const asked = await readRecord(store, 'transaction', transaction);
         listed.push({
           build,
@@ -70,7 +74,7 @@ export function siteReleases(
     },
     async rollbackPlan(record: TargetRecord, to: string | null, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
       const chosen = chooseFlip(record, to);
-      return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
+      return chosen.ok ? planOf(record, chosen.value, signal).catch(asRefused) : chosen;
     },
     async compared(plan: StaticPlan) {
       const record = await readRecord(store, 'target', plan.target);
@@ -79,7 +83,7 @@ export function siteReleases(
       if (flip === undefined || before === null) return plan;
       const changes = [...planChanges(before, plan)];
       const site = { id: flip.directory, plan: before, release: flip.release };
-      const now = before.site.carry === null ? null : await port.check(site, new AbortController().signal);
+      const now = before.site.carry === null ? null : await siteOf(before)?.check(site, new AbortController().signal);
       if (now?.ok === true && now.value.carry !== flip.carried) {
         changes.push({ setting: 'site file', before: flip.carried, after: now.value.carry });
       }

@@ -34,6 +34,7 @@ export type * from './runtime/supervisor/manager.ts';
 // Released under these names.
 export type { CopyContext as CopySite } from './system/run-program.ts';
 export type * from './system/trial.ts';
+export { routeCapabilities } from './traffic/proxies/capabilities.ts';
 export * from './traffic/proxies/directory.ts';
 export * from './traffic/proxies/dispatch.ts';
 export type * from './traffic/proxies/port.ts';

@@ -1,13 +1,22 @@
 import type { MachinePorts } from '@idunn/authority';
-import type { AttendantDriver, BackupDriver, ChannelDriver, LogReader, Separation, SqliteLease } from '@idunn/drivers';
+import type {
+  AttendantDriver,
+  BackupDriver,
+  ChannelDriver,
+  FileServer,
+  LogReader,
+  RouterDriver,
+  Separation,
+  SqliteLease,
+} from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
-import type { DigestMemo, HostPort, ReleaseMover, ReleaseService } from '@idunn/release';
+import type { DigestMemo, HostPort, ReleaseMover, ReleaseService, RouteContract } from '@idunn/release';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
-import type { CertificatePort, RouteSettingsPort } from './routes/port.ts';
+import type { CertificatePort, RouteSettingsPort, TrafficPort } from './routes/port.ts';
 import type { Runtime } from './runtime/port.ts';
 import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 
@@ -23,6 +32,7 @@ export interface Host extends MachinePorts {
   readonly backups?: HostBackups;
   readonly certificates?: CertificatePort;
   readonly routeSettings?: RouteSettingsPort;
+  readonly traffic?: TrafficPort;
 }
 
 /** The host of the machine that this process runs on. */
@@ -35,6 +45,16 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly doctor: HostDoctor;
   /** What the attendant reports about itself and its programs. */
   readonly attendant: Pick<AttendantDriver, 'status' | 'attended' | 'metrics' | 'link'>;
+  /** What the router and the file server report about themselves. `start` starts the router if none runs. */
+  readonly router: Pick<RouterDriver, 'look' | 'metrics' | 'link'> & Pick<TrafficDrivers['router'], 'start'>;
+  readonly fileServer: Pick<FileServer, 'link'>;
+  /** `close` cancels the orders that are under way. */
+  readonly certificates: TrafficDrivers['certificates'];
+  readonly routeSettings: RouteSettingsPort & Pick<TrafficDrivers['settings'], 'stored'>;
+  /** The route of a static release that is served here, whether or not a record names it. */
+  readonly routeOfSite: (target: string) => RouteContract | null;
+  /** Starts the router and the file server again if this machine has used them, as after a reboot. */
+  readonly resumeTraffic: () => Promise<void>;
   /** The user of a running program; `null` if that is Idunn's own. */
   readonly runsAs: (activation: string) => Promise<Separation | null>;
   readonly teardown: Teardown;
@@ -54,6 +74,7 @@ export interface Teardown {
   clearManagers(): Promise<Outcome<'removed'>>;
   removeBuilds(target: string, builds: Pick<TargetFiles, 'releases' | 'inputs'>): Promise<void>;
   readonly stopAttendant: AttendantDriver['stop'];
+  readonly stopTraffic: TrafficDrivers['stop'];
   removeControlGroups(): void;
 }
 

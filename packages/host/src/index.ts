@@ -7,7 +7,6 @@ export { openHost } from './open-host.ts';
 export type * from './options.ts';
 export { ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';
 export type * from './routes/port.ts';
-export { PROXIES } from './routes/proxies.ts';
 export { type LinuxRuntime, openLinuxRuntime } from './runtime/linux.ts';
 export type * from './runtime/port.ts';
 export type * from './upkeep/port.ts';

@@ -42,7 +42,7 @@ export async function openHost<R extends Runtime>(
   });
   const { workload, linux } = runtime;
   const traffic = await openRoutes(options, runtime, digests);
-  const machineFacts = { ...runtime.machineFacts, barTo: traffic.router.barTo };
+  const machineFacts = { ...runtime.machineFacts, barTo: traffic.barTo };
   const { release, tools, facts, mover } = createReleases(options, { ...runtime, machineFacts }, digests);
   const { channel, attendant } = connectPrograms(workload, {
     audience: { fleet, machine },
@@ -78,6 +78,11 @@ export async function openHost<R extends Runtime>(
     site: traffic.site,
     certificates: traffic.certificates,
     routeSettings: traffic.settings,
+    traffic: traffic.port,
+    router: { ...traffic.router.driver, start: traffic.router.start },
+    fileServer: traffic.fileServer,
+    routeOfSite: (target) => traffic.siteRoutes.routeOf(target),
+    resumeTraffic: () => traffic.resume(),
     keys: createKeys(keyring),
     facts,
     doctor: createDoctor(attendant, linux),
@@ -87,6 +92,7 @@ export async function openHost<R extends Runtime>(
       clearManagers: async () => (await linux?.workload.clearManagers(null)) ?? ok('removed'),
       removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),
       stopAttendant: () => attendant.stop(),
+      stopTraffic: () => traffic.stop(),
       removeControlGroups() {
         if (linux) removeFleetGroups(name, linux.delegated);
       },

@@ -75,7 +75,7 @@ export type * from './model/prebuilt.ts';
 export type * from './model/sealed-release.ts';
 export type * from './model/secret.ts';
 export type * from './model/site.ts';
-export { isStaticPlan } from './model/site.ts';
+export { isStaticPlan, sitePaths } from './model/site.ts';
 export type * from './model/source-facts.ts';
 export type * from './model/writable.ts';
 export { heldPackage, type PackageDocuments } from './package/held.ts';

@@ -48,9 +48,9 @@ export async function releaseRoute(
 ): Promise<Outcome<Record<string, never>>> {
   const served = await new BackupKeeper(context, drivers).servedPlan(target);
   for (const name of new Set([route ?? [], served?.route?.name ?? []].flat())) {
-    const read = await drivers.routes.read(name);
+    const read = await drivers.hosts.local.route.read(name);
     if (read.kind === 'seen' && read.value.members.some((one) => !one.incarnation.startsWith(`${target}@`))) continue;
-    const removed = await drivers.routes.remove(name);
+    const removed = await drivers.hosts.local.route.remove(name);
     if (!removed.ok) return removed;
   }
   return ok({});

@@ -11,7 +11,6 @@ const ADDRESSES_SHOWN = 6;
 
 /** One keeper for each machine. Each machine places its own orders, because its router answers the challenges. */
 export function certificateKeepers({ fleet, machine, store, log }: DaemonContext, hosts: Hosts, engine: EngineApi) {
-  const { acme, siteRoutes } = hosts.local.drivers.traffic;
   const keepers = new Map<string, CertificateKeeper>();
 
   async function routeOf(target: string, on: string): Promise<RouteContract | null> {
@@ -20,7 +19,7 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
     const plan = flip ? await readStaticPlan(store, flip.plan) : (await admittedDossier(store, target))?.plan;
     if (plan) return plan.machine === on ? plan.route : null;
     // Records from a backup may not know a site that is still served.
-    return on === machine.name ? siteRoutes.routeOf(target) : null;
+    return on === machine.name ? hosts.local.routeOfSite(target) : null;
   }
 
   function open(name: string): CertificateKeeper {
@@ -34,7 +33,7 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
         read: async (...asked) => port().read(...asked),
         order: async (...asked) => port().order(...asked),
         noteFailure: async (...asked) => port().noteFailure(...asked),
-        close: () => acme.close(),
+        close: () => hosts.local.certificates.close(),
       },
       authority: () => fleet.last.fleet.acme ?? null,
       routeOf: (target) => routeOf(target, name),

@@ -12,7 +12,7 @@ test('a renewal that is asked for stands in the history of each target of the na
   const entries: HistoryDraft[] = [];
   const commit = ({ history }: { history: HistoryDraft[] }) => (entries.push(...history), { kind: 'committed' });
   const context = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime(), store: { commit } };
-  const [drivers, engine] = [{ hosts: { local: { drivers: { traffic: {} } } } }, { machineOf: () => 'local' }];
+  const [drivers, engine] = [{}, { machineOf: () => 'local' }];
   const certificates = composeCertificates(context as never, drivers as never, engine as never);
   certificates.hear({ event: 'phase', phase: 'removing', target: 'shop' } as never);
   const by = { actor: 'login:ada/page:bo', tenant: 'local' };

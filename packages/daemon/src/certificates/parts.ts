@@ -24,17 +24,13 @@ export interface CertificateService extends CertificateParts {
 }
 
 /** The certificates that a fleet obtains by ACME. */
-export function composeCertificates(
-  context: DaemonContext,
-  { acme, hosts }: Drivers,
-  engine: EngineApi,
-): CertificateService {
+export function composeCertificates(context: DaemonContext, { hosts }: Drivers, engine: EngineApi): CertificateService {
   const { fleet, machine, store } = context;
   const keeper = certificateKeepers(context, hosts, engine);
   return {
     async start() {
       // A fleet without ACME does not pay for reading every plan.
-      const stored = await acme.names().catch(() => null);
+      const stored = await hosts.local.certificates.names().catch(() => null);
       if (fleet.last.fleet.acme === undefined && stored?.length === 0) return;
       const targets = (await listRecords(store, 'target', null))
         .map(({ target }) => target)

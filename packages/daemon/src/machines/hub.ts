@@ -1,3 +1,4 @@
+import { routeCapabilities } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   createHub,
@@ -8,7 +9,7 @@ import {
   unreadForRoute,
   type Welcome,
 } from '@idunn/machine';
-import { type OtherMachine, type Plan, plannedSecrets } from '@idunn/release';
+import { isStaticPlan, type OtherMachine, type Plan, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
@@ -61,6 +62,7 @@ export class RunningHub {
         fleet.last.fleet.bindings.get(target)?.binding.node === name ||
         machines.entry(name)?.signers.some((one) => one.target === target) === true,
       presenceSocket: presenceSocket(directories),
+      routeCapabilities,
       sealSecret: sealSecretFor(this.#context, name),
       log: this.#log,
     });
@@ -111,7 +113,7 @@ export class RunningHub {
       installed: (digest) => release.installed(digest),
       accepts: async (plan) => {
         const { version = 'unknown', reads = [] } = this.hub.caller(name).greeting() ?? {};
-        const lacking = upkeep.tryDriver === undefined ? wholeHostFields(plan) : [];
+        const lacking = upkeep.tryDriver === undefined && !isStaticPlan(plan) ? wholeHostFields(plan) : [];
         const unread = [...unreadBy(reads), ...unreadForRoute(plan, reads), ...lacking].join(', ');
         if (unread !== '')
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));

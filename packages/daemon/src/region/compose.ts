@@ -35,9 +35,11 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   if (!made.ok) return made;
   const bucket = made.value;
 
+  // A region has only the daemon's own machine, so it uses that machine's drivers.
+  const { router, routes, acme } = drivers.hosts.local.drivers.traffic;
   const packages: PackageService = createPackages({
     context,
-    drivers,
+    drivers: { ...drivers, acme, router: router.driver },
     bucket,
     members: () => region.members(),
     claims: () => region.claims(),
@@ -49,11 +51,11 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     leave: async (service) => (await Promise.all([local.leave(service), packages.handOver(service)]))[0],
   };
   const traffic = createTraffic({
-    router: drivers.router,
+    router: router.driver,
     member: settings.machine,
     address: settings.address,
     key: routerKey(key.value),
-    front: drivers.routes.region,
+    front: routes.region,
     routeOf: (service, release) => packages.routeOf(service, release),
   });
   packages.onRekey((next) => void traffic.rekey(routerKey(next)));

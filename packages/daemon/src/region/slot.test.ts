@@ -17,7 +17,7 @@ async function opened(isRouterInRegion: boolean, plan: object | null) {
   const store = { get: async ({ kind }: { kind: string }) => (records[kind] ? { value: records[kind] } : null) };
   const deps = {
     context: { store, fleet: { last: { fleet: {} } }, machine: { timers: { after: () => () => undefined } } },
-    drivers: { router: { region: { call } } },
+    drivers: { hosts: { local: { drivers: { traffic: { router: { driver: { region: { call } } } } } } } },
     engine: { reportRegion: (all: typeof troubles) => troubles.push(...all) },
   };
   await new RegionSlot(() => deps as unknown as RegionDeps).open();

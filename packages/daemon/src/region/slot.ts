@@ -106,7 +106,7 @@ export class RegionSlot implements MembershipSlot {
     const { drivers, context } = this.#deps();
     const runsHere = async (service: string): Promise<boolean> =>
       (await admittedDossier(context.store, service))?.plan.region !== undefined;
-    return releaseStrayRouter(drivers.router.region, runsHere);
+    return releaseStrayRouter(drivers.hosts.local.drivers.traffic.router.driver.region, runsHere);
   }
 
   #tell(target: string): void {

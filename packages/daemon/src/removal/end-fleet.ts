@@ -44,15 +44,13 @@ export async function stopObserver(context: DaemonContext, engine: EngineApi, by
 }
 
 /** Asks the helpers to exit, and answers their process ids. None is started again. */
-export async function stopHelpers({ hosts, router }: Drivers): Promise<Outcome<Record<string, number>>> {
-  const routing = await router.look();
+export async function stopHelpers({ hosts }: Drivers): Promise<Outcome<Record<string, number>>> {
+  const routing = await hosts.local.router.look();
   if (!routing.ok) return routing;
   const attending = await hosts.local.teardown.stopAttendant();
   if (!attending.ok) return attending;
-  const serving = await hosts.local.drivers.traffic.fileServer.stop();
+  const serving = await hosts.local.teardown.stopTraffic();
   if (!serving.ok) return serving;
-  const stopped = await router.stop();
-  if (!stopped.ok) return stopped;
   return ok({
     router: routing.value.pid,
     ...(attending.value === null ? {} : { attendant: attending.value }),

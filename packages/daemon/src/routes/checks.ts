@@ -1,35 +1,40 @@
 import type { DoctorCheck } from '@idunn/client';
-import type { FileServer } from '@idunn/drivers';
-import type { FirewallKeeper } from '@idunn/drivers/firewall';
-import { addressName } from '@idunn/release';
+import { catalogue } from '@idunn/kernel';
+import { compileRoute } from '@idunn/release';
+import type { DaemonContext } from '../context.ts';
+import type { Hosts } from '../machines/hosts.ts';
+import { refusalOfAgent } from '../machines/refusals.ts';
 
-/** Empty for a fleet that has never needed the file server. */
-export async function fileServerChecks(server: FileServer): Promise<readonly DoctorCheck[]> {
-  if (server.link.standing().kind === 'untried') return [];
-  const [check, running] = ['file server', await server.look()];
-  if (running.ok) return [{ check, verdict: 'good', detail: `pid ${running.value.pid} answers`, remedy: null }];
-  return [{ check, verdict: 'bad', detail: running.refusal.reason, remedy: running.refusal.remedy }];
+type Context = Pick<DaemonContext, 'fleet' | 'machine'>;
+
+/** The doctor's line about a machine reports its silence. */
+export function unlessSilent(fault: unknown): undefined {
+  if (refusalOfAgent(fault) === null) throw fault;
 }
 
-/** For each allowed endpoint, whether the other tables let a connection through. */
-export async function allowChecks(keeper: FirewallKeeper | null): Promise<readonly DoctorCheck[]> {
-  if (keeper === null) return [];
-  const { allows, fault } = keeper;
-  const { ACCEPT_RULE, runNft, obstaclesTo } = await import('@idunn/drivers/firewall');
-  if (fault !== null) return [{ check: 'allows', verdict: 'bad', detail: fault.reason, remedy: fault.remedy }];
-  const listed = await runNft(['--json', '--terse', 'list', 'ruleset']);
-  if (!listed.ok) return [{ check: 'allows', verdict: 'unknown', detail: listed.refusal.reason, remedy: null }];
-  return Object.entries(allows).flatMap(([route, endpoints]) =>
-    endpoints.map((endpoint): DoctorCheck => {
-      const check = `allow ${addressName(endpoint)}`;
-      const obstacles = obstaclesTo(listed.value, endpoint);
-      const worst = obstacles.find(({ drops }) => drops === 'all') ?? obstacles[0];
-      if (worst === undefined) {
-        return { check, verdict: 'good', detail: `route ${route}; no table of nftables drops it`, remedy: null };
-      }
-      const remedy = `Put the rule "${ACCEPT_RULE}" into that chain, before what drops: docs/firewall.md.`;
-      const [verdict, does] = worst.drops === 'all' ? (['bad', 'drops'] as const) : (['note', 'may drop'] as const);
-      return { check, verdict, detail: `route ${route}; the chain ${worst.chain} ${does} it`, remedy };
-    }),
-  );
+/** The router, the file server and the firewall of each machine that has a target. */
+export async function trafficChecks({ fleet, machine }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
+  const nodes = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.node);
+  const elsewhere = nodes.filter((node) => hosts.on(node).link?.standing().kind === 'attached');
+  const checks = [...new Set([machine.name, ...elsewhere])].map(async (name) => {
+    const found = (await hosts.on(name).traffic?.checks().catch(unlessSilent)) ?? [];
+    return name === machine.name ? found : found.map((one) => ({ ...one, check: `${one.check} on ${name}` }));
+  });
+  return (await Promise.all(checks)).flat();
+}
+
+/** A proxy passes its trial also while it is down, so each of its routes is read as well. */
+export async function proxyChecks({ fleet }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
+  const checks: DoctorCheck[] = [];
+  for (const bound of fleet.last.fleet.bindings.values()) {
+    const route = compileRoute(bound, undefined);
+    if (route?.proxy === undefined) continue;
+    const served = await hosts.on(bound.binding.node).route.read(route.name).catch(unlessSilent);
+    if (served === undefined || served.kind === 'absent') continue;
+    const amiss = served.kind === 'seen' ? served.value.amiss : ({ ...served, kind: 'unreachable' } as const);
+    if (amiss === undefined) continue;
+    const { remedy } = catalogue[`proxy-${amiss.kind}`];
+    checks.push({ check: `route ${route.name}`, verdict: 'bad', detail: amiss.because, remedy });
+  }
+  return checks;
 }

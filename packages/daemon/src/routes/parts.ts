@@ -1,14 +1,14 @@
-import { readAccessLog } from '@idunn/drivers';
+import { redactPaths } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { RouteParts } from '../api/parts.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { redactOn } from '../machines/redact.ts';
+import { notAttached } from '../machines/refusals.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
-export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Drivers): RouteParts {
+export function routeParts({ store, fleet }: DaemonContext, drivers: Drivers): RouteParts {
   const keeper = drivers.routeSettings;
-  const { files } = drivers.hosts.local.drivers.traffic.router;
   return {
     maintenanceOf: (target) => keeper.maintenanceOf(target),
     setMaintenance: (...asked) => keeper.setMaintenance(...asked),
@@ -19,6 +19,9 @@ export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Dr
         const remedy = `Take the line out, and run idunn up ${target}.`;
         return refused(refusal('log-absent', `The binding of ${target} has route.access_log = false.`, { remedy }));
       }
+      const { machine } = await keeper.placeOf(target);
+      const { traffic, link } = drivers.hosts.on(machine);
+      if (traffic === undefined || (link && link.standing().kind !== 'attached')) return refused(notAttached(machine));
       // A webhook may have its token in its path.
       const redact = async (text: string): Promise<string> => {
         const admitted = await admittedDossier(store, target);
@@ -26,7 +29,7 @@ export function routeParts({ store, fleet, machine }: DaemonContext, drivers: Dr
         if (activation === undefined || admitted === null || admitted.plan.launch.secrets.length === 0) return text;
         return redactOn(drivers.hosts.on(admitted.plan.machine), target, activation, text);
       };
-      return ok(readAccessLog({ files: files.accessFiles(target), timers: machine.timers, redact }, choice, signal));
+      return ok(redactPaths(traffic.accessLog(target, choice, signal), redact));
     },
   };
 }

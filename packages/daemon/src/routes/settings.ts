@@ -37,7 +37,7 @@ export class RouteSettingsKeeper {
   }
 
   async whyUnsupported(target: string, feature: 'maintenance' | 'access log'): Promise<Refusal | null> {
-    const { route, machine } = await this.#placeOf(target);
+    const { route, machine } = await this.placeOf(target);
     return whyUnsupported(target, route, feature, placesOfMachine(this.#context, machine));
   }
 
@@ -83,17 +83,17 @@ export class RouteSettingsKeeper {
   forget(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
       this.#missed.delete(target);
-      const applied = await this.#hosts.local.drivers.traffic.settings.apply(target, {});
+      const applied = await this.#hosts.local.routeSettings.apply(target, {});
       if (!applied.ok) throw new Error(applied.refusal.reason);
     });
   }
 
   #stored(target: string) {
-    return this.#hosts.local.drivers.traffic.settings.stored(target);
+    return this.#hosts.local.routeSettings.stored(target);
   }
 
   /** The route that serves or served last, else the one that the binding asks for. */
-  async #placeOf(target: string): Promise<{ readonly route: RouteContract | null; readonly machine: string }> {
+  async placeOf(target: string): Promise<{ readonly route: RouteContract | null; readonly machine: string }> {
     const { store, fleet, machine } = this.#context;
     const built = await builtLast(store, target);
     const bound = fleet.last.fleet.bindings.get(target);
@@ -105,7 +105,7 @@ export class RouteSettingsKeeper {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
     // A typing mistake in the binding must not turn the log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
-    const [{ route, machine }, pages] = await Promise.all([this.#placeOf(target), this.#pagesOf(target)]);
+    const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const wanted = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),

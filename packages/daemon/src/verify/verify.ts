@@ -1,7 +1,7 @@
 import { type EngineApi, replicaIn, type StaticView, servedSite, type TargetView } from '@idunn/authority';
 import type { Verify } from '@idunn/client';
-import { type KeyRecord, keyIdOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
+import { keyIdOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import type { AuditCheck } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { MachineRecords } from '../machines/records.ts';
 import { type RecordReader, readRecord, readStaticPlan } from '../records.ts';
@@ -23,10 +23,7 @@ export interface VerifierParts {
   readonly engine: Pick<EngineApi, 'target'>;
   readonly drivers: Pick<Drivers, 'hosts' | 'source'>;
   readonly machines: Pick<MachineRecords, 'entry'>;
-  readonly releases: string;
   readonly timers: Timers;
-  /** The fleet's authority keys, retired ones too. */
-  readonly authorityKeys: readonly KeyRecord[];
   /** Raw, base64; `null` when it cannot be read. */
   readonly observerPublicKey: () => Promise<string | null>;
 }
@@ -138,7 +135,7 @@ const nothingToVerify = (target: string): Outcome<never> =>
   refused(refusal('nothing-admitted', `Nothing of ${target} is admitted, so there is nothing to verify.`));
 
 async function verifySite(
-  { store, drivers, releases, authorityKeys: keys }: VerifierParts,
+  { store, drivers }: VerifierParts,
   { target, view, source }: { readonly target: string; readonly view: StaticView; readonly source: boolean },
   signal: AbortSignal,
 ): Promise<Outcome<Verify>> {
@@ -149,10 +146,11 @@ async function verifySite(
   const { release, revision } = flip;
   const made = await readRecord(store, 'transaction', flip.directory);
   const sealedAtMs = (made?.since ?? flip.flippedAt).wallMs;
+  const { upkeep, site } = drivers.hosts.on(plan.machine);
   const found = await Promise.all([
     source ? sourceChecks(plan, drivers.source, signal) : [],
-    auditInThread({ directory: releaseDirectory(releases, release), release, plan, keys, sealedAtMs }, signal),
-    siteChecks(drivers.hosts.local.drivers.traffic.site, { flip, plan, view }, signal),
+    upkeep.audit(target, { plan, release, sealedAtMs }, signal).then(({ checks }) => checks),
+    site === undefined ? [] : siteChecks(site, { flip, plan, view }, signal),
   ]);
   const checks = found.flat();
   const about = { target, incarnation: `${target}@${release}`, release, revision };

@@ -5,7 +5,7 @@ import type { LinuxDrivers } from '../runtime/port.ts';
 /** One line of `idunn doctor`. */
 export interface HostCheck {
   readonly check: string;
-  readonly verdict: 'good' | 'note' | 'bad';
+  readonly verdict: 'good' | 'note' | 'bad' | 'unknown';
   readonly detail: string;
   readonly remedy: string | null;
 }

@@ -5,7 +5,7 @@ import { createLanes } from '@idunn/release';
 import type { CertificatePort } from './port.ts';
 import type { HostRouter } from './router.ts';
 
-export function certificatePort(acme: AcmeDriver, router: HostRouter): CertificatePort {
+export function certificatePort(acme: AcmeDriver, router: HostRouter): CertificatePort & Pick<AcmeDriver, 'close'> {
   const inTurn = createLanes();
   return {
     ...acme,

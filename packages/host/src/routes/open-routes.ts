@@ -5,14 +5,19 @@ import {
   FileServer,
   fileServerBuild,
   isFileServer,
+  readAccessLog,
   SiteRoutes,
 } from '@idunn/drivers';
-import type { DigestMemo } from '@idunn/release';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { DigestMemo, HostQuestions, ListenAddress } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
+import { barFor } from './bar.ts';
 import { certificatePort } from './certificates.ts';
+import { allowChecks, fileServerChecks, routerChecks } from './checks.ts';
 import { withFirewall } from './firewall.ts';
-import { dispatchRoutes } from './proxies.ts';
+import type { TrafficPort } from './port.ts';
+import { dispatchRoutes, tryProxy } from './proxies.ts';
 import { createHostRouter } from './router.ts';
 import { RouteSettingsFiles } from './settings.ts';
 
@@ -46,7 +51,15 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
     log: (text) => log('sites', text),
   });
   const acme = createAcmeDriver(directories.state, timers);
+  const port: TrafficPort = {
+    accessLog: (target, ...asked) => readAccessLog({ files: router.files.accessFiles(target), timers }, ...asked),
+    checks: async () =>
+      (await Promise.all([routerChecks(router), fileServerChecks(fileServer), allowChecks(routes.firewall())])).flat(),
+    tryProxy: (route) => tryProxy(host, route),
+    tryFirewall: async () => (await import('@idunn/drivers/firewall')).tryFirewall(name),
+  };
   return {
+    port,
     router,
     routes,
     fileServer,
@@ -55,19 +68,26 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
     site: createSiteDriver({ releases: directories.releases, routes: siteRoutes, digests, clock }),
     certificates: certificatePort(acme, router),
     settings: new RouteSettingsFiles(host, router),
+    barTo: (address: ListenAddress, route: HostQuestions['route']) => barFor(router, routes, address, route),
     /** Starts the router and the file server again if this machine has used them, as after a reboot. */
     async resume(): Promise<void> {
       const started = router.isUsed() ? await router.start() : null;
       if (started?.ok === false) host.warn('router', started.refusal.reason);
       siteRoutes.resume();
     },
+    /** Stops the file server and the router. Answers the file server's process id, if it ran. */
+    async stop(): Promise<Outcome<number | null>> {
+      const serving = await fileServer.stop();
+      if (!serving.ok) return serving;
+      const stopped = await router.driver.stop();
+      return stopped.ok ? ok(serving.value) : stopped;
+    },
     /** Stops the router and the file server if there is no route. */
     async stopIfIdle(): Promise<void> {
       const metrics = await router.driver.metrics();
       if (metrics.kind !== 'seen') return;
       if (metrics.value.routes.length > 0) return log('router', `it runs on as process ${metrics.value.pid}`);
-      await fileServer.stop();
-      await router.driver.stop();
+      await this.stop();
     },
     /** The router and the file server keep serving. */
     close(): void {

@@ -1,5 +1,18 @@
-import type { AcmeDriver, RouteSettings } from '@idunn/drivers';
+import type { AccessChoice, AccessLog, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import type { HostCheck } from '../doctor/checks.ts';
+
+/** Reads what carries a machine's traffic. It changes nothing. */
+export interface TrafficPort {
+  /** The paths are not redacted. */
+  accessLog(target: string, choice: AccessChoice, signal: AbortSignal): AccessLog;
+  /** Lines of `idunn doctor` about the router, the file server and the firewall, as far as they are in use. */
+  checks(): Promise<readonly HostCheck[]>;
+  /** Checks that the route's proxy is there and can carry it. */
+  tryProxy(route: RouteContract): Promise<DriverTrial>;
+  tryFirewall(): Promise<DriverTrial>;
+}
 
 /** The certificates that a machine obtains by ACME. Their keys never leave it. The daemon decides when to order. */
 export interface CertificatePort extends Pick<AcmeDriver, 'names' | 'read' | 'order' | 'noteFailure' | 'remove'> {

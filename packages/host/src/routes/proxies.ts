@@ -1,5 +1,6 @@
 import type { RoutePort } from '@idunn/authority';
 import {
+  carrierFor,
   createRouteDispatch,
   type DriverTrial,
   makeProxyDirectory,
@@ -20,7 +21,7 @@ interface ProxyEntry {
   trial(settings: HostSettings, timers: Timers, route: RouteContract): Promise<DriverTrial>;
 }
 
-export const PROXIES: Readonly<Record<ProxyName, ProxyEntry>> = {
+const PROXIES: Readonly<Record<ProxyName, ProxyEntry>> = {
   haproxy: {
     async open(options, settings, router) {
       const { createHaproxyDriver, withRegion } = await import('@idunn/drivers/haproxy');
@@ -37,6 +38,16 @@ export const PROXIES: Readonly<Record<ProxyName, ProxyEntry>> = {
       (await import('@idunn/drivers/nginx')).tryNginx(nginx, protocol === 'tcp' ? 'stream' : 'http'),
   },
 };
+
+export async function tryProxy(
+  { settings, settingsFile, timers }: HostOptions,
+  route: RouteContract,
+): Promise<DriverTrial> {
+  const carrier = carrierFor(route);
+  if (carrier === 'router') throw new TypeError(`the route ${route.name} has no proxy`);
+  const tried = await PROXIES[carrier].trial(settings(), timers, route);
+  return tried.kind === 'usable' ? tried : { ...tried, remedy: tried.remedy.replace('fleet.toml', () => settingsFile) };
+}
 
 /** One port over the router and the proxies that this machine uses. */
 export function dispatchRoutes(

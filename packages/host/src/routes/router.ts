@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoutePort } from '@idunn/authority';
 import {
-  barTo,
   createRouterDriver,
   type RouterDriver,
   type RouterDriverOptions,
@@ -10,7 +9,6 @@ import {
   routerBuild,
 } from '@idunn/drivers';
 import { absent, type Outcome, ok, unknown } from '@idunn/kernel';
-import type { Bar, ListenAddress } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 
 export type HostRouter = ReturnType<typeof createHostRouter>;
@@ -54,10 +52,5 @@ export function createHostRouter(
     start,
     isUsed: () => isUsed,
     files: routeFiles(paths),
-    /** What keeps the router from listening on an address. While it does not answer, it may be the listener itself. */
-    async barTo(address: ListenAddress): Promise<Bar | null> {
-      const running = isUsed ? await driver.look() : null;
-      return running?.ok === false ? null : barTo(address, running?.value.pid ?? null);
-    },
   };
 }

@@ -1,12 +1,13 @@
 import type { DriverTrial } from '@idunn/drivers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AuditCheck, LaunchContract, ManagerContract, Plan, StateContract } from '@idunn/release';
+import type { AnyPlan, AuditCheck, LaunchContract, ManagerContract, StateContract } from '@idunn/release';
 
 export interface HostAuditRequest {
-  readonly plan: Plan;
+  readonly plan: AnyPlan;
   readonly release: Digest;
-  readonly activation: string;
+  /** A static release has none. */
+  readonly activation?: string;
   readonly sealedAtMs: number;
   /** For a further replica, whose release has been read already. */
   readonly skipsFiles?: true;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { deleteState, gitCachesOf, grantFile, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
+import { auditInThread, isStaticPlan, releaseDirectory, removeBuilds } from '@idunn/release';
 import type { SharedDrivers } from '../host.ts';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
@@ -43,6 +43,7 @@ export function createUpkeep(
       const directory = releaseDirectory(directories.releases, release);
       const files = { directory, release, plan, keys: [key.record], sealedAtMs };
       const checks = skipsFiles ? [] : await auditInThread(files, signal);
+      if (isStaticPlan(plan) || activation === undefined) return { checks, entryPlace: null, companions: [] };
       const program = plan.launch.becomes ?? plan.launch.program;
       const entry = program.kind === 'interpreter' ? join(directory, program.entry.artifact, program.entry.path) : null;
       const file = entry === null ? null : await stat(entry, { bigint: true }).catch(() => null);

@@ -5,11 +5,12 @@ import type {
   MigrationPort,
   RestorePort,
   RoutePort,
+  SitePort,
   WorkloadPort,
 } from '@idunn/authority';
-import type { CertificatePort, ExecPort, HostBackups, HostKeys, RouteSettingsPort } from '@idunn/host';
+import type { CertificatePort, ExecPort, HostBackups, HostKeys, RouteSettingsPort, TrafficPort } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
-import type { ContractPort, HostPort, Plan, ReleasePort } from '@idunn/release';
+import type { AnyPlan, ContractPort, HostPort, ReleasePort } from '@idunn/release';
 import type { SecretsPort } from './secret-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
 
@@ -19,7 +20,7 @@ export interface AgentReleasePort
    * Checks that the agent supports the whole plan, and that its owner grants everything that the plan names. Changes
    * nothing.
    */
-  accepts(plan: Plan): Promise<Outcome<'accepted'>>;
+  accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;
 }
 
 /** The ports that an agent serves to the daemon. Planning is not among them, because the authority plans. */
@@ -35,6 +36,8 @@ export interface AgentPorts {
   readonly route?: RoutePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly certificates?: CertificatePort;
+  readonly traffic?: TrafficPort;
+  readonly site?: SitePort;
   readonly backups?: HostBackups;
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;

@@ -1,5 +1,5 @@
 import { refusalSchema } from '@idunn/authority';
-import type { Plan } from '@idunn/release';
+import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { certificates } from './certificate-calls.ts';
@@ -11,19 +11,22 @@ import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
+import { site } from './site-calls.ts';
 import { backups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
+import { type CarriedTraffic, trafficRows } from './traffic-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
 import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
-  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'exec'>> {
+  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec'>> {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;
   readonly route: CarriedRoute;
+  readonly traffic: CarriedTraffic;
   readonly exec: CarriedExec;
   readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
@@ -51,6 +54,8 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   route,
   routeSettings,
   certificates,
+  traffic: trafficRows,
+  site,
   backups,
   migration,
   restore,
@@ -94,6 +99,7 @@ export const OPTIONAL_PORTS = [
   'jobs',
   'routeSettings',
   'certificates',
+  'traffic',
   'backups',
   'migration',
   'restore',
@@ -105,14 +111,14 @@ export const OPTIONAL_PORTS = [
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */
 export function unreadBy(reads: readonly string[]): readonly string[] {
   const calls = [...CALLS].flatMap(([method, { port, optional }]) =>
-    optional || port === 'route' || OPTIONAL_PORTS.some((one) => one === port) ? [] : [method],
+    optional || port === 'route' || port === 'site' || OPTIONAL_PORTS.some((one) => one === port) ? [] : [method],
   );
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 
-/** An older agent reads a plan with a route, but has no router. The calls for its traffic came in one release. */
-export const unreadForRoute = ({ route }: Plan, reads: readonly string[]): readonly string[] =>
-  route === null || reads.includes('route.stage') ? [] : ['route.stage'];
+/** An older agent reads such a plan, but has no router. The calls for routes and static releases came in one release. */
+export const unreadForRoute = ({ route, launch }: AnyPlan, reads: readonly string[]): readonly string[] =>
+  (route === null && launch !== undefined) || reads.includes('site.flip') ? [] : ['route.stage', 'site.flip'];
 
 /** Builds `Greeting.reads`: the supported schemas, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {

@@ -11,7 +11,7 @@ import {
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
 import type { CallRows, CallSubject } from './row.ts';
-import { byName, count, done, evidence, list, name, nothing, object, outcome, plan, text } from './words.ts';
+import { byName, count, done, evidence, list, name, nothing, object, outcome, anyPlan as plan, text } from './words.ts';
 
 /** Maximum number of releases that one collection deletes. The next collection continues. */
 export const COLLECT_LIMIT = 256;
@@ -25,7 +25,7 @@ export interface CarriedRelease extends Omit<AgentReleasePort, 'collect'> {
 
 const about = (asked: AnyPlan): CallSubject =>
   isStaticPlan(asked)
-    ? { target: asked.target }
+    ? { target: asked.target, plan: asked }
     : { target: asked.target, plan: asked, launch: asked.launch, state: asked.state };
 const isWhole = (sealed: SealedRelease): boolean =>
   digestJson({ ...sealed, release: undefined, stepsMs: undefined }) === sealed.release;
@@ -88,6 +88,10 @@ export const host: CallRows<HostPort> = {
         groups: texts.exactOptional(),
         givenRoots: texts.exactOptional(),
         listen: list(object({ host: text, port: count })).exactOptional(),
+        route: object({
+          name: text,
+          proxy: object({ driver: z.enum(['haproxy', 'nginx', 'nginx-stream']) }).exactOptional(),
+        }).exactOptional(),
         sandbox: z.boolean().exactOptional(),
       }),
     ]),

@@ -5,6 +5,7 @@ import {
   MachineSilent,
   type RouteEvent,
   type RoutePort,
+  type SitePort,
   type WorkloadEvent,
   type WorkloadHandle,
   type WorkloadPort,
@@ -20,6 +21,7 @@ import { createRelayOutlet } from './relay.ts';
 import type { SealSecret } from './secret-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
+import { remoteTraffic } from './traffic-calls.ts';
 
 export interface RemoteOptions {
   readonly machine: string;
@@ -31,6 +33,7 @@ export interface RemoteOptions {
   readonly presenceSocket?: string;
   /** Without it, no stored secret is sent. */
   readonly sealSecret?: SealSecret;
+  readonly routeCapabilities?: NonNullable<RoutePort['capabilitiesOf']>;
   readonly log: (line: string) => void;
 }
 
@@ -39,6 +42,8 @@ export interface RemotePorts extends AgentPorts {
   readonly link: MachineLink;
   /** An agent without a router refuses each call. */
   readonly route: RoutePort;
+  /** Always there, so that a silent machine is not mistaken for one without a link (I10). */
+  readonly site: SitePort;
   close(): void;
 }
 
@@ -55,7 +60,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
   const stub = <Port extends Parameters<typeof stubOf>[2]>(port: Port) =>
     stubOf(caller, machine, port, options.sealSecret);
   const [release, workload, channel] = [stub('release'), stub('workload'), stub('channel')];
-  const agent = stub('agent');
+  const [agent, site] = [stub('agent'), stub('site')];
   const copy = new PresenceCopy(caller, clock);
   const watched = new Map<string, WorkloadHandle>();
   /** The open channels. `again` resolves when this session's attempt to reopen the channel has finished. */
@@ -150,7 +155,14 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     },
     host: stub('host'),
     lease: stub('lease'),
-    route: over(stub('route'), { subscribe: (listener) => void ofRoute.push(listener) } satisfies Partial<RoutePort>),
+    route: over(stub('route'), {
+      capabilitiesOf: (contract) => options.routeCapabilities?.(contract),
+      subscribe: (listener) => void ofRoute.push(listener),
+    } satisfies Partial<RoutePort>),
+    site: over(site, {
+      // The engine asks this about every target. An agent without the call serves no static release.
+      isRouted: async (target) => caller.greeting()?.reads.includes('site.isRouted') === true && site.isRouted(target),
+    } satisfies Partial<SitePort>),
     upkeep: stub('upkeep'),
     release: over(release, {
       async collect(keep, before) {
@@ -205,7 +217,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     },
   };
   const streams = remoteStreams(agent, machine);
-  const streamed: Partial<AgentPorts> = { exec: remoteExec(stub('exec'), streams) };
+  const streamed: Partial<AgentPorts> = {
+    exec: remoteExec(stub('exec'), streams),
+    traffic: remoteTraffic(stub('traffic'), streams),
+  };
   for (const port of OPTIONAL_PORTS) {
     const calls = streamed[port] ?? stub(port);
     const get = () => (caller.greeting()?.reads.some((method) => method.startsWith(`${port}.`)) ? calls : undefined);

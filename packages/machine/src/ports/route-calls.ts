@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { type CallRows, ofTarget } from './row.ts';
 import { count, done, evidence, list, name, object, outcome, routeContract, text, typed } from './words.ts';
 
-/** An agent's routes are its router's, which has every capability. */
+/** The daemon derives a route's capabilities from its contract. */
 export type CarriedRoute = Omit<RoutePort, 'capabilities' | 'capabilitiesOf' | 'subscribe'>;
 
 const ms = z.number();

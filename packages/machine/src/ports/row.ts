@@ -1,11 +1,11 @@
-import type { HealthContract, LaunchContract, Plan, RouteContract, StateContract } from '@idunn/release';
+import type { AnyPlan, HealthContract, LaunchContract, RouteContract, StateContract } from '@idunn/release';
 import type { z } from 'zod';
 
 /** What a call is about. A lease call names only a state, and most channel calls only an activation. */
 export interface CallSubject {
   readonly target?: string;
   readonly activation?: string;
-  readonly plan?: Plan;
+  readonly plan?: AnyPlan;
   readonly launch?: LaunchContract;
   readonly health?: HealthContract;
   readonly state?: StateContract | null;

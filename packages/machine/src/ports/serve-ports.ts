@@ -12,6 +12,7 @@ import { COLLECT_LIMIT } from './release-calls.ts';
 import { createReporter } from './reporter.ts';
 import type { CallSubject } from './row.ts';
 import { serveStreams } from './streams.ts';
+import { serveAccessLog } from './traffic-calls.ts';
 import { readStrictly } from './words.ts';
 
 export interface ServeOptions {
@@ -75,6 +76,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
       },
     },
     ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
+    ...(ports.traffic && { traffic: { accessLog: serveAccessLog(ports.traffic, streams) } }),
     agent: {
       ...streams.calls,
       roundTrip: async () => undefined,

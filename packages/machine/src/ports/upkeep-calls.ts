@@ -3,7 +3,20 @@ import { observedRuntimeSchema } from '@idunn/readiness';
 import { z } from 'zod';
 import { ofTarget as about, type CallRows } from './row.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
-import { count, done, evidence, launch, list, name, object, outcome, plan, state, text } from './words.ts';
+import {
+  anyPlan,
+  count,
+  done,
+  driverTrial,
+  evidence,
+  launch,
+  list,
+  name,
+  object,
+  outcome,
+  state,
+  text,
+} from './words.ts';
 
 const ms = z.number();
 const log = { activation: name, process: name };
@@ -41,7 +54,13 @@ export const upkeep: CallRows<UpkeepPort> = {
   audit: {
     args: z.tuple([
       name,
-      object({ plan, release: digest, activation: name, sealedAtMs: ms, skipsFiles: z.literal(true).exactOptional() }),
+      object({
+        plan: anyPlan,
+        release: digest,
+        activation: name.exactOptional(),
+        sealedAtMs: ms,
+        skipsFiles: z.literal(true).exactOptional(),
+      }),
     ]),
     answer: object({
       checks: list(object({ check: text, verdict: z.enum(['ok', 'differs', 'unknown']), detail: text })),
@@ -54,10 +73,7 @@ export const upkeep: CallRows<UpkeepPort> = {
   },
   tryDriver: {
     args: z.tuple([z.enum(['systemd', 'container', 'nomad'])]),
-    answer: z.union([
-      object({ kind: z.literal('usable'), version: text, proves: text, limit: text.exactOptional() }),
-      object({ kind: z.enum(['missing', 'unusable']), because: text, remedy: text }),
-    ]),
+    answer: driverTrial,
     about: () => ({}),
     optional: true,
   },

@@ -7,8 +7,9 @@ import type {
   RehearsalContract,
   RouteContract,
   StateContract,
+  StaticPlan,
 } from '@idunn/release';
-import { plan as shownPlan } from '@idunn/schemas/plan';
+import { plan as shownPlan, staticPlan as shownStaticPlan } from '@idunn/schemas/plan';
 import { z } from 'zod';
 
 // The shapes of arguments and answers that several calls share.
@@ -33,6 +34,8 @@ export const evidence = <T extends z.ZodType>(value: T) =>
 
 // The API's schema of a plan names every field, in looser types.
 export const plan = typed<Plan>(shownPlan.omit({ policy: true, stateChange: true, difference: true }));
+export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true, difference: true }));
+export const anyPlan = z.union([plan, staticPlan]);
 export const launch = typed<LaunchContract>(shownPlan.shape.launch);
 export const state = typed<StateContract>(shownPlan.shape.state.unwrap());
 export const health = typed<HealthContract>(shownPlan.shape.health);
@@ -60,3 +63,8 @@ function droppedField(sent: unknown, read: unknown): string | null {
   }
   return null;
 }
+
+export const driverTrial = z.union([
+  object({ kind: z.literal('usable'), version: text, proves: text, limit: text.exactOptional() }),
+  object({ kind: z.enum(['missing', 'unusable']), because: text, remedy: text }),
+]);

@@ -28,7 +28,7 @@ export interface HostFactsOptions {
   /** The enrolled signer's public half. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
   /** What keeps a target's route from an address; without it nobody can say. */
-  readonly barTo?: (address: ListenAddress, target: string) => Promise<Bar | null>;
+  readonly barTo?: (address: ListenAddress, route: HostQuestions['route']) => Promise<Bar | null>;
   readonly endsProvable?: () => boolean;
   /** Makes a sandbox as a rehearsal would; without it nobody can say whether one can be made. */
   readonly sandbox?: () => Promise<Outcome<unknown>>;
@@ -72,7 +72,7 @@ export function createHost({
         ...(carried === undefined ? {} : { carried: await carried(questions.target) }),
         ...(barTo === undefined
           ? {}
-          : { barred: await barsTo(questions.listen ?? [], (one) => barTo(one, questions.target)) }),
+          : { barred: await barsTo(questions.listen ?? [], (one) => barTo(one, questions.route)) }),
         ...(endsProvable === undefined ? {} : { endsProvable: endsProvable() }),
         ...(questions.sandbox === true && sandbox !== undefined ? { unconfined: refusalOf(await sandbox()) } : {}),
       };

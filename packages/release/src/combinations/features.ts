@@ -7,6 +7,7 @@ export const FEATURES = {
   replicas: 'replicas',
   static: 'static releases',
   maintenance: 'maintenance mode',
+  'error-pages': 'error pages',
   'access-log': 'the access log',
   h2c: 'h2c',
   socket: 'a Unix socket',

@@ -4,6 +4,7 @@ import type { TargetPlace } from './places.ts';
 const OWN_MACHINE = 'Run the target on the daemon’s own machine.';
 const PROCESS_DRIVER = 'Use driver = "process" in [workload] of the binding.';
 const ROUTER = 'Use driver = "router" in [route] of the binding.';
+const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
 const NO_REGION = 'Take [region] out of the binding, so that the target stays on one machine.';
 const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
@@ -39,11 +40,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     writable: 'Give the program a path by a slot such as {state-path:ID}.',
   },
   agent: {
-    // Traffic
-    static: OWN_MACHINE,
-    'access-log': OWN_MACHINE,
-    haproxy: OWN_MACHINE,
-    nginx: OWN_MACHINE,
     // State
     migration: MIGRATE_AT_START,
     'release-command': START_SCRIPT,
@@ -80,6 +76,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     rollout: ROUTER,
     replicas: ROUTER,
     maintenance: ROUTER,
+    'error-pages': OWN_PAGES,
     'access-log': ROUTER,
     socket: 'Let the program listen on a port.',
     'container-port': 'Leave service.port out, and let the program listen on PORT.',
@@ -90,6 +87,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     rollout: ROUTER,
     replicas: ROUTER,
     maintenance: ROUTER,
+    'error-pages': OWN_PAGES,
     'access-log': ROUTER,
     h2c: ROUTER,
     socket: 'Let the program listen on a port.',

@@ -8,6 +8,8 @@ import { machinePath, program, target } from '../configuration/fields.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { checkersTable } from './checkers.ts';
 import { containersTable } from './containers.ts';
+import { haproxyTable } from './haproxy.ts';
+import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
 import { registryTable } from './registry.ts';
 
@@ -37,6 +39,9 @@ export const AGENT_POWERS = [
   'route',
   'acme',
   'firewall',
+  'static',
+  'haproxy',
+  'nginx',
   'backups',
   'restore',
   'migrations',
@@ -67,6 +72,8 @@ export const agentShape = {
       }),
     )
     .default({}),
+  haproxy: haproxyTable.optional(),
+  nginx: nginxTable.optional(),
   containers: containersTable.optional(),
   nomad: nomadTable.optional(),
   checker: checkersTable.optional(),

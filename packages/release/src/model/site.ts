@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import type { Plan } from './plan.ts';
 
 /** What only a target with a process has. */
@@ -46,6 +47,13 @@ export interface SiteContract {
   /** Where several set one header of a file, the last wins. */
   readonly headers?: readonly SiteHeaders[];
 }
+
+/** The paths outside Idunn's own directories that a static release uses. The link itself is never followed. */
+export const sitePaths = ({ releaseRoot, currentLink, carry }: SiteContract): readonly string[] => [
+  releaseRoot,
+  posix.dirname(currentLink),
+  ...(carry === null ? [] : [carry.source]),
+];
 
 /** Response headers for the files that `path` matches. It begins with a slash, and may hold `*`. */
 export interface SiteHeaders {

@@ -4,7 +4,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName } from '../configuration/path.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
 import type { HostFacts, Lineage } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
 import { defaultPlaces, directoryOf, type OwnPlace, pairsOf } from './site-places.ts';
@@ -33,7 +33,7 @@ export function checkSitePlaces(fleet: Fleet, { binding, document }: BindingDocu
       return found === null ? [] : faultAt(document, place.field, 'site-places-overlap', message, related);
     });
     if (!isSite || Object.values(defaultPlaces(fleet, binding)).includes(place.path)) return faults;
-    for (const [store, path] of [...Object.entries(fleet.directories), ['fleet', fleet.root] as const]) {
+    for (const [store, path] of ownDirectories(fleet)) {
       const found = overlap(own.value, host.directories[path]);
       if (found === null || (store === 'fleet' && found === 'is inside')) continue;
       const message = `${name} ${found} Idunn's own ${store} directory ${path}`;

@@ -84,7 +84,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
-    ...checkErrorPages(asked, bound, machine),
+    ...checkErrorPages(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
     ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),

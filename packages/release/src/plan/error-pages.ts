@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { refusedCell } from '../combinations/cells.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
-import { OWN_NODE } from '../model/graph.ts';
 import type { ArtifactSpec, Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
@@ -15,26 +16,24 @@ const PAGE_LIMIT_BYTES = 262_144;
 const OF_AN_IMAGE = 'error-pages';
 const NAMES = ['502', '503', '504', 'maintenance'] as const;
 
-/** The router of this machine gives the pages, from the release on this machine. */
+/** The router of the target's machine serves the pages from the release. */
 export function checkErrorPages(
   { recipe: { service, artifact }, document }: RecipeDocument,
   { binding, document: bound }: BindingDocument,
-  machine: string,
 ): readonly ConfigFault[] {
   if (service?.error_pages === undefined) return [];
   const not = (why: string, place: readonly string[]): ConfigFault[] => [
     faultAt(document, ['service', 'error_pages'], 'invalid-value', `service.error_pages: ${why}`, bound.place(place)),
   ];
-  const { route, node } = binding;
+  const { route } = binding;
   if (service.image !== undefined && artifact.some(({ id }) => id === OF_AN_IMAGE)) {
     return not(`the pages of an image are the artifact "${OF_AN_IMAGE}"; give yours another id`, ['route']);
   }
   if (route?.protocol !== 'http') return not('only an HTTP route has pages; take the line out', ['route']);
-  if (route.driver !== 'router') {
-    return not(`the driver "${route.driver}" has pages of its own; take the line out`, ['route', 'driver']);
-  }
-  if (node === OWN_NODE || node === machine) return [];
-  return not(`the release is on ${node}, where the router cannot read it; take the line out`, ['node']);
+  const cell = refusedCell('error-pages', placesOfDrivers(route.driver));
+  if (cell === null) return [];
+  const faults = not(`the driver "${route.driver}" has pages of its own; take the line out`, ['route', 'driver']);
+  return faults.map((fault) => ({ ...fault, remedy: cell.wayOut }));
 }
 
 /** The router cannot read an image, so its pages are sealed from the source tree. */

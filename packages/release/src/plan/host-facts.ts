@@ -5,7 +5,8 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type Fleet, fleetOn, ownDirectories } from '../fleet/fleet.ts';
 import { readersOf } from '../fleet/readers.ts';
-import type { ListenAddress } from '../model/plan.ts';
+import type { ListenAddress, RouteContract } from '../model/plan.ts';
+import { rulesOf } from '../proxies/check.ts';
 import { siteDirectories } from './site-places.ts';
 
 /** What planning has to know about the machine, asked before anything is fetched (F1). Absolute paths. */
@@ -32,6 +33,8 @@ export interface HostQuestions {
   readonly givenRoots?: readonly string[];
   /** Where the route is to listen. */
   readonly listen?: readonly ListenAddress[];
+  /** The route that is to listen there. The driver that carries it may hold the address already. */
+  readonly route?: Pick<RouteContract, 'name' | 'proxy'>;
   /** Whether bubblewrap works. Rehearsals need it, and so do the scratch paths of a recipe that is not read yet. */
   readonly sandbox?: boolean;
 }
@@ -95,6 +98,8 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
   const alone = binding.state === undefined && binding.steward === undefined && mounts.length === 0;
   const roots = alone ? [] : [...all.flatMap(({ state }) => state?.root ?? []), ...stewards];
   const around = alone ? [] : [...roots, ...ownDirectories(fleet).map(([, path]) => path)];
+  const { route } = binding;
+  const proxy = route && rulesOf(route)?.contract(route);
   return {
     target: binding.target,
     interpreters: Object.values(binding.interpreter).flatMap(({ path }) => path ?? []),
@@ -109,6 +114,7 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
     ...(disk === undefined ? {} : { disk }),
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: listenAddresses(binding),
+    ...(route && { route: { name: route.name ?? binding.target, ...(proxy && { proxy }) } }),
     sandbox: true,
     ...(binding.workload.user === undefined && binding.workload.driver !== 'systemd'
       ? {}

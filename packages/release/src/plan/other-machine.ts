@@ -1,6 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference } from '../binding/secrets.ts';
+import { isStaticBinding } from '../binding/static.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import type { Feature } from '../combinations/features.ts';
 import { placesOfAgent, type TargetPlace } from '../combinations/places.ts';
@@ -89,6 +90,12 @@ export function checkBindingForAgent(
     ...refusedUses(document, noRoute === null ? [...IN_BINDING, ...IN_ROUTE] : IN_BINDING, node, places),
     ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a target on ${node} can have no [route]`),
   ];
+  // The defaults lie in the daemon's own directory of releases.
+  const { release_root: root, current_link: link } = binding.workload;
+  if (faults.length === 0 && isStaticBinding(binding) && (root === undefined || link === undefined)) {
+    const message = `a static release on ${node} needs workload.release_root and workload.current_link, as paths there`;
+    faults.push(faultAt(document, ['workload'], 'invalid-value', message));
+  }
   for (const { deploy_key: key, token } of [source, ...source.submodule]) {
     const name = (key ?? token)?.secret;
     if (name === undefined || (secret[name]?.file ?? secret[name]?.command) === undefined) continue;
@@ -115,6 +122,7 @@ export function checkPlanForAgent(
     const message = `${name} is a stored secret, and its agent cannot receive those: name a file on ${node}`;
     refuse('stored-secret', document, placeOfSecret(binding, name), message);
   }
+  if (isStaticPlan(plan)) refuse('static', document, ['workload', 'driver'], `${node} cannot serve a static release`);
   const [writable] = writableAsked(asked.recipe);
   if (writable !== undefined) {
     const message = `${fieldName(writable.at)} needs a mount namespace of Linux, and ${node} has none`;

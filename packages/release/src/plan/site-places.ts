@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import type { Path } from '../configuration/path.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
 import type { SiteContract } from '../model/site.ts';
 
 type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
@@ -60,5 +60,5 @@ export const siteDirectories = (fleet: Fleet, binding: Binding): readonly string
   ...pairsOf(fleet, binding).flatMap(({ place, against }) =>
     against.length === 0 ? [] : [place, ...against.map((one) => one.place)].map(directoryOf),
   ),
-  ...(isStaticBinding(binding) ? [...Object.values(fleet.directories), fleet.root] : []),
+  ...(isStaticBinding(binding) ? ownDirectories(fleet).map(([, path]) => path) : []),
 ];

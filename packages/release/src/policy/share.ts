@@ -1,10 +1,9 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { type RefusedCell, refusedCell } from '../combinations/cells.ts';
-import { placesOfAgent, placesOfDrivers, placesOfPlan, type TargetPlace } from '../combinations/places.ts';
+import { PLACES, placesOfDrivers, placesOfPlan } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
-import { OWN_NODE } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PolicyDocument } from './policy.ts';
@@ -12,22 +11,11 @@ import type { PolicyDocument } from './policy.ts';
 /** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
 
-const REASONS: Partial<Record<TargetPlace, string>> = { region: 'it is a service of a region' };
-
 /**
  * Which traffic a rollout can give this candidate while the incumbent runs as `replicas` processes. If `incumbent` is
  * `null`, only the candidate's own plan is checked.
  */
 export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1): Outcome<ShareKind> {
-  return shareOn([], plan, incumbent, replicas);
-}
-
-function shareOn(
-  machine: readonly TargetPlace[],
-  plan: AnyPlan,
-  incumbent: AnyPlan | null,
-  replicas = 1,
-): Outcome<ShareKind> {
   const not = (code: Code, why: string, cell?: RefusedCell) =>
     refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, cell && { remedy: cell.wayOut }));
   if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
@@ -38,8 +26,8 @@ function shareOn(
   if (route === null) return not('rollout-needs-route', 'it has no [route] whose traffic could be shared');
   const byProxy = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
   if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
-  const cell = refusedCell('rollout', [...placesOfPlan(plan), ...machine]);
-  if (cell !== null) return not('rollout-unsupported', REASONS[cell.place] ?? 'it is on another machine', cell);
+  const cell = refusedCell('rollout', placesOfPlan(plan));
+  if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell);
   if (state !== null && !readsBeforeGrant(plan)) {
     return not(
       'rollout-one-writer',
@@ -60,7 +48,7 @@ function shareOn(
 /** A policy without stages suits any target. */
 export function checkStages(plan: AnyPlan, bound: BindingDocument, named: PolicyDocument | null): ConfigFault[] {
   if (named?.policy.rollout === undefined) return [];
-  const share = shareOn(bound.binding.node === OWN_NODE ? [] : placesOfAgent(), plan, null);
+  const share = shareOf(plan, null);
   if (share.ok) return [];
   const { code, reason, remedy } = share.refusal;
   const fault = faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']));

@@ -1,6 +1,6 @@
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
 
 /** Looks at the machine for planning; it only reads. */
@@ -15,5 +15,5 @@ export interface OtherMachine {
   canGate(): boolean;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
   /** Whether the agent reads all of the plan, and its owner grants all of it. */
-  accepts(plan: Plan): Promise<Outcome<'accepted'>>;
+  accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;
 }

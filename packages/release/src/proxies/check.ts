@@ -29,29 +29,28 @@ export function checkProxy(
   if (route === undefined) return [];
   const said = (field: string): boolean =>
     field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;
+  const [proxy, places] = [rulesOf(route), placesOfDrivers(route.driver)];
   const unmet = {
     'endpoint.to_port':
-      route.driver !== 'router' &&
+      proxy?.needsSecondPort === true &&
       rollout?.strategy === 'stop-then-start' &&
       said('endpoint.to_port') &&
       endpoint?.from_port === endpoint?.to_port &&
       "it sends to whoever has the old build's port, so the next build needs a second one",
-    'route.configuration': route.driver === 'router' && said('route.configuration') && 'it has no such file',
-    'route.protocol':
-      (route.driver === 'nginx' && route.protocol === 'tcp' && 'it carries http; "nginx-stream" carries tcp') ||
-      (route.driver === 'nginx-stream' && route.protocol === 'http' && 'it carries tcp; "nginx" carries http'),
+    // A proxy's own rules replace this reason.
+    'route.configuration': said('route.configuration') && 'it has no such file',
     'route.sticky':
-      route.driver !== 'router' &&
+      refusedCell('replicas', places) !== null &&
       Boolean(route.sticky) &&
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
-    ...rulesOf(route)?.unmet(route, said),
+    ...proxy?.unmet(route, said),
   };
   return Object.entries(unmet).flatMap(([field, why]) => {
     if (why === false) return [];
     const message = `${field}: with route.driver = "${route.driver}": ${why}`;
     const fault = [field.split('.'), 'route-driver-unable', message, document.place(['route', 'driver'])] as const;
     const feature = FEATURE_OF_FIELD[field];
-    const cell = feature === undefined ? null : refusedCell(feature, placesOfDrivers(route.driver));
+    const cell = feature === undefined ? null : refusedCell(feature, places);
     return cell === null ? [faultAt(document, ...fault)] : cellFaults(cell, document, ...fault);
   });
 }

@@ -11,6 +11,7 @@ export const haproxyRules: ProxyRules = {
       route.limits?.body_bytes !== undefined && !said('region') && 'it cannot limit a body that states no length',
     'route.proxy_protocol': route.proxy_protocol && said('region') && 'in a region the client’s address is lost',
   }),
+  needsSecondPort: true,
   lacksH2cInRegion: true,
   contract: () => ({ driver: 'haproxy' }),
 };

@@ -1,11 +1,16 @@
 import { isNginxPath, NGINX_PATH } from '../fleet/nginx.ts';
 import { type ProxyRules, unlessIp } from './rules.ts';
 
+const DRIVER_OF = { http: 'nginx', tcp: 'nginx-stream' } as const;
+
 const unlessPlain = (path: string | undefined): string | false =>
   path !== undefined && !isNginxPath(path) && `it needs ${NGINX_PATH}`;
 
 export const nginxRules: ProxyRules = {
-  unmet: ({ protocol, listen, redirect, tls, limits, proxy_protocol }, said) => ({
+  unmet: ({ driver, protocol, listen, redirect, tls, limits, proxy_protocol }, said) => ({
+    'route.protocol':
+      driver !== DRIVER_OF[protocol] &&
+      `it carries ${protocol === 'tcp' ? 'http' : 'tcp'}; "${DRIVER_OF[protocol]}" carries ${protocol}`,
     region: said('region') && 'it does not pass requests between machines',
     'route.configuration': said('route.configuration') && 'all routes share one file; see [nginx] in fleet.toml',
     'route.listen.host': unlessIp(listen.host),
@@ -25,5 +30,6 @@ export const nginxRules: ProxyRules = {
       ]),
     ),
   }),
-  contract: ({ protocol }) => ({ driver: protocol === 'tcp' ? 'nginx-stream' : 'nginx' }),
+  needsSecondPort: true,
+  contract: ({ protocol }) => ({ driver: DRIVER_OF[protocol] }),
 };

@@ -5,7 +5,6 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { checkNode } from '../plan/check-host.ts';
-import { servicePlan } from '../plan/compile.ts';
 import { checkBindingForAgent } from '../plan/other-machine.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { Planned } from '../ports/release-port.ts';
@@ -41,7 +40,6 @@ export async function accepted(
   planned: Planned<AnyPlan>,
 ): Promise<Outcome<Planned<AnyPlan>>> {
   if (other === null) return ok(planned);
-  const plan = servicePlan(planned.plan);
-  const answer = plan.ok ? await other.accepts(plan.value) : plan;
+  const answer = await other.accepts(planned.plan);
   return answer.ok ? ok(planned) : answer;
 }

@@ -55,6 +55,11 @@ const withState = (state: object, recipe: object = {}, needs: readonly Feature[]
 const PROGRAM = { artifact: 'app', path: 'task.js', interpreter: 'node' };
 const IN_REGION = { binding: { region: {} } };
 const NO_SERVICE = { service: undefined, health: undefined, static_release: { artifact: 'app' } };
+const site = (places: object = {}): Example => ({
+  recipe: NO_SERVICE,
+  binding: { workload: { driver: 'static-release', ...places }, interpreter: undefined, endpoint: undefined },
+});
+const SITE_ELSEWHERE = site({ release_root: '/srv/web/releases', current_link: '/srv/web/current' });
 const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: undefined };
 
 /** `null`: a command asks for the feature, not a file. The daemon's tests try those rows. */
@@ -64,11 +69,9 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   firewall: routed({ firewall: true }),
   rollout: routed({}, { policy: '[rollout]\nstages = [{ share = 5, window_ms = 600_000 }]' }),
   replicas: { binding: { replicas: 2 } },
-  static: {
-    recipe: NO_SERVICE,
-    binding: { workload: { driver: 'static-release' }, interpreter: undefined, endpoint: undefined },
-  },
+  static: site(),
   maintenance: null,
+  'error-pages': { ...routed(), recipe: { service: { routed: true, error_pages: 'public' } } },
   'access-log': null,
   h2c: { recipe: { service: { protocol: 'h2c' } } },
   socket: {
@@ -150,5 +153,7 @@ export const PLACE_EXAMPLES: Readonly<Record<TargetPlace, Example>> = {
 /** The pairs that are written differently from the feature alone. */
 export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`, Example>>> = {
   'proxy-protocol nginx': routed({ driver: 'nginx-stream', protocol: 'tcp', proxy_protocol: true }),
+  'static agent': SITE_ELSEWHERE,
+  'static windows': SITE_ELSEWHERE,
   'writable container': { recipe: { service: { scratch: ['/tmp/web'] } } },
 };

@@ -5,7 +5,7 @@ import { servedBy } from '../../decisions/life/uses.ts';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
-import { flipsOf, onDuty, type TargetRecord } from '../../records/target.ts';
+import { flipsOf, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
 import type { LifeCore, ReleaseRegistry } from './release-registry.ts';
@@ -52,7 +52,7 @@ export class TakeOffs {
     const held = actor.record;
     if (held === null) return null;
     const machine = this.#core.machines?.of(actor.target)?.evidence;
-    if (machine?.standing === 'destroyed' && onDuty(held.value) !== null) {
+    if (machine?.standing === 'destroyed' && servedBy(held.value).length > 0) {
       return this.#begin(actor, held, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
     }
     if (this.#registry.barred === undefined && this.#wishes.size + this.#reported.size === 0) return null;

@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/release';
 import { silenceOf } from '../../decisions/machine/silence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { MachineSilent } from '../../ports/machine-link.ts';
-import { onDuty, type TargetRecord } from '../../records/target.ts';
+import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import { companionsView } from '../effects/companions.ts';
 
@@ -32,7 +32,8 @@ export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan
         : ({ code: 'incumbent-unseen', reason: String(fault) } as const);
     const sinceMs = fault instanceof MachineSilent ? machine.sinceMs : undefined;
     const companions = await companionsView(core.ports, admitted, plan, unknown(reason));
-    const silence = onDuty(record) === null && record.queue.length === 0 ? null : { code, detail: reason, sinceMs };
+    const isIdle = (onDuty(record) ?? servedSite(record)) === null && record.queue.length === 0;
+    const silence = isIdle ? null : { code, detail: reason, sinceMs };
     return { rows: null, process: null, companions, managed: null, route: null, silence };
   }
 }

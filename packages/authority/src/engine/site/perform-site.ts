@@ -34,6 +34,8 @@ export async function performSite(context: Performing, effect: SiteEffect): Prom
 
 /** For a removal: deletes the directories of every recorded flip, even if the target has since become a service. */
 export async function eraseSites({ ports, machine, library, target }: Performing): Promise<Outcome<'pruned'>> {
+  // Nothing can be deleted on a machine that was removed from the fleet.
+  if (machine.link?.standing().kind === 'removed') return ok('pruned');
   const flips = (await new Journal(ports.store).read('target', target))?.value.flips ?? [];
   const plans = await Promise.all(flips.map(({ plan }) => staticPlan(library, plan)));
   for (const plan of new Map(plans.map((one) => [one.site.releaseRoot, one])).values()) {

@@ -3,9 +3,10 @@ import type { StaticPlan } from '@idunn/release';
 import { whyLinkDiffers } from '../../decisions/site/flips.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
+import { MachineSilent } from '../../ports/machine-link.ts';
 import { servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
-import type { EngineCore } from '../core.ts';
+import { type EngineCore, readOn } from '../core.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import { isoAt } from '../show.ts';
 import { staticPlan } from './perform-site.ts';
@@ -23,18 +24,26 @@ const NO_DRIVER = unknown('this machine has no driver for static releases');
 const observed = (read: Evidence<string>): StaticView['served'] =>
   read.kind === 'seen' ? { state: 'release', directory: read.value } : { state: read.kind, directory: null };
 
-/** A static release as its link and its route show it now (I4); `null` for a service, and while it is down. */
+/**
+ * A static release as its link and its route show it now (I4); `null` for a service, and while it is down. `causes` is
+ * `null` while the machine is silent.
+ */
 export async function observeSite(
-  { ports, library }: EngineCore,
+  core: EngineCore,
   target: TargetRecord,
-): Promise<{ readonly view: StaticView; readonly route: StaticPlan['route']; readonly causes: Causes } | null> {
+): Promise<{ readonly view: StaticView; readonly route: StaticPlan['route']; readonly causes: Causes | null } | null> {
   const flip = servedSite(target);
   if (flip === null) return null;
   const { directory, release, build, revision, carried } = flip;
-  const plan = await staticPlan(library, flip.plan);
-  const port = machineFor(ports, target.target).site;
-  const link = (await port?.link(plan)) ?? NO_DRIVER;
-  const served = plan.route === null ? null : ((await port?.served(plan)) ?? NO_DRIVER);
+  const plan = await staticPlan(core.library, flip.plan);
+  const port = machineFor(core.ports, target.target).site;
+  const read = await readOn(core, target.target, async () => ({
+    link: await port?.link(plan),
+    served: plan.route === null ? undefined : await port?.served(plan),
+  })).catch((fault: unknown) => (fault instanceof MachineSilent ? null : Promise.reject(fault)));
+  const unread = read === null ? unknown('its machine is silent') : NO_DRIVER;
+  const link = read?.link ?? unread;
+  const served = plan.route === null ? null : (read?.served ?? unread);
   const named = link.kind === 'seen' && link.value.kind === 'release' ? link.value.id : null;
   const differs = whyLinkDiffers(flip, plan, link);
   const causes = new Map<IncidentCode, string>();
@@ -58,6 +67,7 @@ export async function observeSite(
     endpoint: plan.route === null ? null : `${plan.route.listen.host}:${plan.route.listen.port}`,
     served: served === null ? null : observed(served),
   };
+  if (read === null) return { view, route: plan.route, causes: null };
   // A transaction that owns the target is moving the link, and reports its own waits.
   return { view, route: plan.route, causes: target.takenBy === null ? causes : new Map() };
 }
@@ -92,8 +102,9 @@ export class SiteWatch {
     if (this.#core.stopped) return;
     // A commit happened during the read, so the link was compared with an outdated record.
     if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.amiss);
-    this.#report(actor.target, site?.causes ?? new Map());
-    this.#lookIn(actor, site === null ? null : site.causes.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);
+    // Silence neither opens nor closes an incident (I10).
+    if (site?.causes !== null) this.#report(actor.target, site?.causes ?? new Map());
+    this.#lookIn(actor, site === null ? null : site.causes?.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);
   }
 
   #report(target: string, causes: Causes): void {

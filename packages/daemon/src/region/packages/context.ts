@@ -1,3 +1,4 @@
+import type { AcmeDriver, RouterDriver } from '@idunn/drivers';
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket, Claim, RegionMember } from '@idunn/region';
 import type { DaemonContext } from '../../context.ts';
@@ -7,8 +8,8 @@ import { NotKept } from './files.ts';
 export interface PackagesOptions {
   readonly context: DaemonContext;
   readonly drivers: Pick<Drivers, 'mover' | 'readSecret'> & {
-    readonly acme: Pick<Drivers['acme'], 'text' | 'take'>;
-    readonly router: Pick<Drivers['router'], 'reloadCertificates'>;
+    readonly acme: Pick<AcmeDriver, 'text' | 'take'>;
+    readonly router: Pick<RouterDriver, 'reloadCertificates'>;
   };
   readonly bucket: BlobBucket;
   /** The members as last read. */

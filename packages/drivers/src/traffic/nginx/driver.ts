@@ -1,11 +1,12 @@
 import { join } from 'node:path';
-import type { CertificateState, RouteCapabilities, RouteState, Staged } from '@idunn/authority';
+import type { CertificateState, RouteState, Staged } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
 import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { Turns } from '../../system/turns.ts';
+import { NGINX_HTTP, nginxCapabilities } from '../proxies/capabilities.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
   type ProxyRoutes,
@@ -25,14 +26,6 @@ import { makeOpenDirectory, pointAtMember, removeLinks } from './links.ts';
 import { nginxPlaces } from './places.ts';
 import { observeRoute, readRoute } from './reading.ts';
 import { type Rendered, render } from './render.ts';
-
-export const NGINX_HTTP: RouteCapabilities = {
-  holdsRequests: true,
-  countsOpenRequests: true,
-  identifiesMember: true,
-  protectsOpenRequests: false,
-};
-export const NGINX_STREAM: RouteCapabilities = { ...NGINX_HTTP, holdsRequests: false, identifiesMember: false };
 
 /** Minimum time between two reloads of a lagging nginx, and between two handshakes for a certificate. */
 const AGAIN_MS = 10_000;
@@ -162,7 +155,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   mendAtMs = 0;
   return {
     capabilities: NGINX_HTTP,
-    capabilitiesOf: ({ protocol }) => (protocol === 'http' ? NGINX_HTTP : NGINX_STREAM),
+    capabilitiesOf: nginxCapabilities,
     routes: () => Promise.resolve(book.ok ? book.value.routes.map(({ route }) => route) : []),
     read,
     stage: (target, contract, members) =>

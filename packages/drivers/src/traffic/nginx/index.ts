@@ -1,2 +1,3 @@
-export { createNginxDriver, NGINX_HTTP, NGINX_STREAM } from './driver.ts';
+export { NGINX_HTTP, NGINX_STREAM } from '../proxies/capabilities.ts';
+export { createNginxDriver } from './driver.ts';
 export { tryNginx } from './try.ts';

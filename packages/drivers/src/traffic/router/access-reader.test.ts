@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Timers } from '@idunn/kernel';
-import { type AccessChoice, readAccessLog } from './access-reader.ts';
+import { type AccessChoice, readAccessLog, redactPaths } from './access-reader.ts';
 
 const NOW = 1_800_000_000_000;
 const line = (n: number): string => `${NOW + n}\t::1\tGET\tx\t/${n}\t200\t5\t1500\n`;
@@ -21,7 +21,7 @@ test('the log is read across its two files, and followed across a rotation', asy
   const files = [join(work, 'web.log'), join(work, 'web.log.1')] as const;
   async function* paths(choice: AccessChoice): AsyncGenerator<string> {
     const redact = (text: string): Promise<string> => Promise.resolve(text.replaceAll('2', '*'));
-    for await (const read of readAccessLog({ files, timers, redact }, choice, t.signal)) {
+    for await (const read of redactPaths(readAccessLog({ files, timers }, choice, t.signal), redact)) {
       yield* read === 'end' ? [read] : read.map((one) => ('path' in one ? one.path : 'gap'));
     }
   }

@@ -14,14 +14,12 @@ export interface AccessChoice {
   readonly follow?: boolean | undefined;
 }
 
+/** The requests in order of completion, in batches. One `end` follows the existing entries. */
+export type AccessLog = AsyncIterable<readonly AccessRecord[] | 'end'>;
+
 export interface AccessSource {
   readonly files: readonly [current: string, earlier: string];
   readonly timers: Timers;
-  /**
-   * Receives several paths at once, one per line. If it returns a different number of lines, it has failed and no path
-   * is shown.
-   */
-  readonly redact: (text: string) => Promise<string>;
 }
 
 /** An open file, and the beginning of a line whose end is not written yet. */
@@ -30,21 +28,13 @@ interface Reading {
   rest: string;
 }
 
-/** The requests in order of completion, in batches. One `end` follows the existing entries. */
 export async function* readAccessLog(
-  { files: [current, earlier], timers, redact }: AccessSource,
+  { files: [current, earlier], timers }: AccessSource,
   { lines: last, since = 0, follow = false }: AccessChoice,
   signal: AbortSignal,
-): AsyncGenerator<readonly AccessRecord[] | 'end'> {
+): AccessLog {
   const chosen = (lines: string[]): string[] => lines.filter((line) => Number.parseInt(line, 10) >= since);
-  async function records(lines: readonly string[]): Promise<AccessRecord[]> {
-    const parsed = lines.flatMap((line) => parseAccessLine(line) ?? []);
-    if (parsed.length === 0) return parsed;
-    // Redact only the paths, so that a numeric secret does not erase a time or a size.
-    const paths = (await redact(parsed.map((one) => ('path' in one ? one.path : '')).join('\n'))).split('\n');
-    const shown = paths.length === parsed.length ? paths : [];
-    return parsed.map((one, at) => ('path' in one ? { ...one, path: shown[at] ?? '-' } : one));
-  }
+  const records = (lines: readonly string[]): AccessRecord[] => lines.flatMap((line) => parseAccessLine(line) ?? []);
   let live = await opened(current);
   const before = await opened(earlier);
   try {
@@ -53,24 +43,38 @@ export async function* readAccessLog(
     let kept: string[] = [];
     for (const reading of [isOne ? null : before, live]) {
       for await (const lines of linesOf(reading, signal)) {
-        if (last === undefined) yield await records(chosen(lines));
+        if (last === undefined) yield records(chosen(lines));
         else kept = last === 0 ? [] : [...kept, ...chosen(lines)].slice(-last);
       }
     }
-    yield await records(kept);
+    yield records(kept);
     yield 'end';
     if (!follow) return;
     while (!signal.aborted) {
       await pause(timers, FOLLOW_MS);
       // Check the name before reading. A rotated file gets no more lines, so none is missed.
       const named = await stat(current).catch(() => null);
-      for await (const lines of linesOf(live, signal)) yield await records(lines);
+      for await (const lines of linesOf(live, signal)) yield records(lines);
       if (named === null || named.ino === (await live?.file.stat())?.ino) continue;
       await live?.file.close();
       live = await opened(current);
     }
   } finally {
     await Promise.all([live?.file.close(), before?.file.close()]);
+  }
+}
+
+/**
+ * Redacts only the paths, so that a numeric secret does not erase a time or a size. `redact` receives several paths at
+ * once, one per line. If it returns a different number of lines, it has failed and no path is shown.
+ */
+export async function* redactPaths(log: AccessLog, redact: (text: string) => Promise<string>): AccessLog {
+  for await (const read of log) {
+    if (read === 'end') yield read;
+    if (read === 'end' || read.length === 0) continue;
+    const paths = (await redact(read.map((one) => ('path' in one ? one.path : '')).join('\n'))).split('\n');
+    const shown = paths.length === read.length ? paths : [];
+    yield read.map((one, at) => ('path' in one ? { ...one, path: shown[at] ?? '-' } : one));
   }
 }
 

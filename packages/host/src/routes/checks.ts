@@ -1,0 +1,47 @@
+import type { FileServer } from '@idunn/drivers';
+import type { FirewallKeeper } from '@idunn/drivers/firewall';
+import { addressName } from '@idunn/release';
+import type { HostCheck } from '../doctor/checks.ts';
+import type { HostRouter } from './router.ts';
+
+/** Empty on a machine that has never needed the router. */
+export async function routerChecks({ isUsed, driver }: HostRouter): Promise<readonly HostCheck[]> {
+  if (!isUsed()) return [];
+  const [check, running] = ['router', await driver.look()];
+  if (!running.ok) return [{ check, verdict: 'bad', detail: running.refusal.reason, remedy: running.refusal.remedy }];
+  const { pid, outdated } = running.value;
+  return outdated
+    ? [{ check, verdict: 'note', detail: `pid ${pid} runs a build other than the installed one`, remedy: null }]
+    : [{ check, verdict: 'good', detail: `pid ${pid} answers`, remedy: null }];
+}
+
+/** Empty on a machine that has never needed the file server. */
+export async function fileServerChecks(server: FileServer): Promise<readonly HostCheck[]> {
+  if (server.link.standing().kind === 'untried') return [];
+  const [check, running] = ['file server', await server.look()];
+  if (running.ok) return [{ check, verdict: 'good', detail: `pid ${running.value.pid} answers`, remedy: null }];
+  return [{ check, verdict: 'bad', detail: running.refusal.reason, remedy: running.refusal.remedy }];
+}
+
+/** For each allowed endpoint, whether the other tables let a connection through. */
+export async function allowChecks(keeper: FirewallKeeper | null): Promise<readonly HostCheck[]> {
+  if (keeper === null) return [];
+  const { allows, fault } = keeper;
+  const { ACCEPT_RULE, runNft, obstaclesTo } = await import('@idunn/drivers/firewall');
+  if (fault !== null) return [{ check: 'allows', verdict: 'bad', detail: fault.reason, remedy: fault.remedy }];
+  const listed = await runNft(['--json', '--terse', 'list', 'ruleset']);
+  if (!listed.ok) return [{ check: 'allows', verdict: 'unknown', detail: listed.refusal.reason, remedy: null }];
+  return Object.entries(allows).flatMap(([route, endpoints]) =>
+    endpoints.map((endpoint): HostCheck => {
+      const check = `allow ${addressName(endpoint)}`;
+      const obstacles = obstaclesTo(listed.value, endpoint);
+      const worst = obstacles.find(({ drops }) => drops === 'all') ?? obstacles[0];
+      if (worst === undefined) {
+        return { check, verdict: 'good', detail: `route ${route}; no table of nftables drops it`, remedy: null };
+      }
+      const remedy = `Put the rule "${ACCEPT_RULE}" into that chain, before what drops: docs/firewall.md.`;
+      const [verdict, does] = worst.drops === 'all' ? (['bad', 'drops'] as const) : (['note', 'may drop'] as const);
+      return { check, verdict, detail: `route ${route}; the chain ${worst.chain} ${does} it`, remedy };
+    }),
+  );
+}
