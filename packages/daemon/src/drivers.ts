@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import {
-  type AcmeDriver,
   type BootstrapCorrelator,
   CommitSubjects,
   checkReadable,
@@ -12,8 +11,6 @@ import {
   type GitSource,
   type ObserverDriver,
   type Reading,
-  type RouteDispatch,
-  type RouterDriver,
   readSecret,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
@@ -49,7 +46,6 @@ import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { packagesOn } from './registry/packages.ts';
-import { barFor } from './routes/bar.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { builtLast } from './verify/dossier.ts';
 
@@ -67,11 +63,7 @@ export interface Drivers {
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
-  /** The built-in router only. Operations on a single route go through `routes`. */
-  readonly router: RouterDriver;
-  readonly routes: RouteDispatch;
   readonly routeSettings: RouteSettingsKeeper;
-  readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
 }
@@ -145,7 +137,6 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(context.store)),
     otherMachine: (name) => agents.forPlanning(name),
     machineFacts: {
-      barTo: (address, target) => barFor({ router, routes }, fleet.last.fleet, target, address),
       carried: async (target) => (await (await packaged())?.secretNames(target)) ?? [],
     },
     installed: [
@@ -185,7 +176,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { traffic, mover, linux } = host.drivers;
+  const { mover, linux } = host.drivers;
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
   const local = host.release;
@@ -219,15 +210,14 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       });
     },
   };
-  const routing = await traffic.router.start();
+  const routing = await host.router.start();
   if (!routing.ok) return routing;
-  const router: RouterDriver = traffic.router.driver;
-  const routes: RouteDispatch = {
-    ...traffic.routes,
-    stage: async (target, route, members) =>
-      traffic.routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
+  const route: typeof host.route = {
+    ...host.route,
+    stage: async (target, contract, members) =>
+      host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
   };
-  const hosts: Hosts = createHosts(context, agents, { ...host, release, route: routes }, { packages, source, builds });
+  const hosts: Hosts = createHosts(context, agents, { ...host, release, route }, { packages, source, builds });
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -258,10 +248,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     packages,
-    router,
-    routes,
     routeSettings: new RouteSettingsKeeper(context, hosts),
-    acme: traffic.acme,
     link,
     bootstrap,
   };

@@ -4,7 +4,7 @@ import { type HostPort, planDigest, type SealedRelease, sealedReleaseSchema } fr
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
 import { aboutPlan, type CallRows } from './row.ts';
-import { byName, count, done, evidence, list, name, nothing, object, outcome, plan, text } from './words.ts';
+import { byName, count, done, evidence, list, name, nothing, object, outcome, anyPlan as plan, text } from './words.ts';
 
 /** Maximum number of releases that one collection deletes. The next collection continues. */
 export const COLLECT_LIMIT = 256;
@@ -77,6 +77,10 @@ export const host: CallRows<HostPort> = {
         groups: texts.exactOptional(),
         givenRoots: texts.exactOptional(),
         listen: list(object({ host: text, port: count })).exactOptional(),
+        route: object({
+          name: text,
+          proxy: object({ driver: z.enum(['haproxy', 'nginx', 'nginx-stream']) }).exactOptional(),
+        }).exactOptional(),
         sandbox: z.boolean().exactOptional(),
       }),
     ]),

@@ -13,7 +13,7 @@ import type { z } from 'zod';
 export interface CallSubject {
   readonly target?: string;
   readonly activation?: string;
-  readonly plan?: Plan;
+  readonly plan?: AnyPlan;
   readonly launch?: LaunchContract;
   readonly health?: HealthContract;
   readonly state?: StateContract | null;

@@ -14,6 +14,7 @@ import type { CallSubject } from './row.ts';
 import { serveBackups } from './state-calls.ts';
 import { serveStreams } from './streams.ts';
 import { serveTransfers } from './transfer-calls.ts';
+import { serveAccessLog } from './traffic-calls.ts';
 import { readStrictly } from './words.ts';
 
 export interface ServeOptions {
@@ -79,6 +80,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     ...(ports.backups && { backups: serveBackups(ports.backups, streams) }),
     ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
     ...(ports.transfers && { transfers: serveTransfers(ports.transfers, streams) }),
+    ...(ports.traffic && { traffic: { accessLog: serveAccessLog(ports.traffic, streams) } }),
     agent: {
       ...streams.calls,
       roundTrip: async () => undefined,

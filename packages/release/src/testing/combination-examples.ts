@@ -56,6 +56,11 @@ const PROGRAM = { artifact: 'app', path: 'task.js', interpreter: 'node' };
 const COMMAND = { args: ['node', 'task.js'] };
 const IN_REGION = { binding: { region: {} } };
 const NO_SERVICE = { service: undefined, health: undefined, static_release: { artifact: 'app' } };
+const site = (places: object = {}): Example => ({
+  recipe: NO_SERVICE,
+  binding: { workload: { driver: 'static-release', ...places }, interpreter: undefined, endpoint: undefined },
+});
+const SITE_ELSEWHERE = site({ release_root: '/srv/web/releases', current_link: '/srv/web/current' });
 const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: undefined };
 
 /** `null`: a command asks for the feature, not a file. The daemon's tests try those rows. */
@@ -65,11 +70,9 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   firewall: routed({ firewall: true }),
   rollout: routed({}, { policy: '[rollout]\nstages = [{ share = 5, window_ms = 600_000 }]' }),
   replicas: { binding: { replicas: 2 } },
-  static: {
-    recipe: NO_SERVICE,
-    binding: { workload: { driver: 'static-release' }, interpreter: undefined, endpoint: undefined },
-  },
+  static: site(),
   maintenance: null,
+  'error-pages': { ...routed(), recipe: { service: { routed: true, error_pages: 'public' } } },
   'access-log': null,
   h2c: { recipe: { service: { protocol: 'h2c' } } },
   socket: {
@@ -155,5 +158,7 @@ export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`,
   'release-command container': withState({ transition: 'migrate' }, { release_command: COMMAND }, ['migration']),
   'companions container': { recipe: { process: [{ id: 'worker', ...COMMAND }] } },
   'jobs container': { recipe: { job: [{ id: 'report', schedule: '0 3 * * *', ...COMMAND }] } },
+  'static agent': SITE_ELSEWHERE,
+  'static windows': SITE_ELSEWHERE,
   'writable container': { recipe: { service: { scratch: ['/tmp/web'] } } },
 };
