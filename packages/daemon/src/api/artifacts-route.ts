@@ -1,21 +1,19 @@
 import type { ArtifactUploaded } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { ok, refusal, refused } from '@idunn/kernel';
 import { PREBUILT_LIMIT_BYTES } from '@idunn/release';
+import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
+import { type KnowsTarget } from './serve.ts';
 import { uploadRoute } from './upload.ts';
 
 /** Of one target. Each may fill its `max_bytes` of the disk. */
 const UPLOADS_AT_ONCE = 4;
 
 /** `POST /v1/targets/:target/artifacts?bytes=N`: keeps a prebuilt artifact for an `up` that names its digest. */
-export function artifactsRoute(
-  server: FastifyInstance,
-  parts: Pick<ApiParts, 'keepUpload'>,
-  knows: (target: string) => Promise<Outcome<'known'>>,
-): void {
+export function artifactsRoute(server: FastifyInstance, parts: Pick<ApiParts, 'keepUpload'>, knows: KnowsTarget): void {
   const underWay = new Set<{ readonly target: string }>();
-  const route = { path: '/v1/targets/:target/artifacts', limitBytes: PREBUILT_LIMIT_BYTES };
+  const route = { ...routeOf('uploadArtifact'), limitBytes: PREBUILT_LIMIT_BYTES };
   uploadRoute<ArtifactUploaded>(server, route, async ({ request, bytes }) => {
     const { target = '' } = request.params;
     const known = await knows(target);

@@ -1,41 +1,21 @@
-import type { Outcome } from '@idunn/kernel';
-import { backupRequest, checkBackupRequest } from '@idunn/schemas';
-import type { FastifyInstance, FastifyReply } from 'fastify';
-import { readBody, send } from './answer.ts';
+import type { FastifyInstance } from 'fastify';
+import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import type { ApiParts } from './parts.ts';
-import { whoAsks } from './requester.ts';
+import { type KnowsTarget, serving } from './serve.ts';
 
 /** A backup changes neither who runs nor who writes, so it is no transaction. It ends when its client goes. */
 export function backupRoutes(
   server: FastifyInstance,
   parts: ApiParts,
-  knows: (target: string) => Promise<Outcome<'known'>>,
-  knowsAtHome: typeof knows,
+  knows: KnowsTarget,
+  knowsAtHome: KnowsTarget,
 ): void {
-  const { backups } = parts;
-  server.post('/v1/backups', async (request, reply) => {
-    const signal = whileConnected(reply);
-    const body = readBody(backupRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const known = await knowsAtHome(body.value.target);
-    return send(reply, known.ok ? await backups.take(body.value, await whoAsks(parts, request), signal) : known);
-  });
-  server.post('/v1/backups/verify', async (request, reply) => {
-    const signal = whileConnected(reply);
-    const body = readBody(checkBackupRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const { target, file } = body.value;
-    const known = await knows(target);
-    return send(reply, known.ok ? await backups.check(target, file, signal) : known);
-  });
-  server.get<{ Params: { target: string } }>('/v1/targets/:target/backups', async (request, reply) => {
-    const known = await knows(request.params.target);
-    return send(reply, known.ok ? await backups.list(request.params.target) : known);
-  });
-}
-
-export function whileConnected(reply: FastifyReply): AbortSignal {
-  const gone = new AbortController();
-  reply.raw.on('close', () => gone.abort());
-  return gone.signal;
+  const { backups, offsite } = parts;
+  const serve = serving(server, parts);
+  serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
+  serve('verifyBackup', { knows }, ({ body, signal }) => backups.check(body.target, body.file, signal));
+  serve('listBackups', { knows }, ({ params }) => backups.list(params.target));
+  serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
+  serve('initOffsite', {}, async ({ body }) => offsite?.init(body) ?? NOT_CONFIGURED);
+  serve('backUpOffsite', {}, async ({ by, signal }) => offsite?.backUp(await by(), signal) ?? NOT_CONFIGURED);
 }

@@ -1,15 +1,10 @@
 import type { Command, Withdrawal } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { fleetEndRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
 import { notAttached } from '../machines/refusals.ts';
-import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
-import { removalQuery } from './queries.ts';
-import { whoAsks } from './requester.ts';
-
-type Knows = (target: string) => Promise<Outcome<'known'>>;
+import { type KnowsTarget, serving } from './serve.ts';
 
 const observerNeeded = (): Outcome<never> =>
   refused(refusal('observer-needed', 'The observer is part of Idunn, and no deployment can finish without it.'));
@@ -48,18 +43,12 @@ export async function checkCommand(
 }
 
 /** `GET /v1/targets/:target/removal` and `POST /v1/fleet/end`. */
-export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: Knows): void {
-  server.get<{ Params: { target: string } }>('/v1/targets/:target/removal', async (request, reply) => {
-    const { target } = request.params;
-    const query = readQuery(removalQuery, request.query);
-    if (!query.ok) return send(reply, query);
+export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
+  const serve = serving(server, parts);
+  serve('previewRemoval', {}, async ({ params: { target }, query }) => {
     const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
     const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
-    return send(reply, free.ok ? await previewOf(parts, { target, ...query.value }) : free);
+    return free.ok ? previewOf(parts, { target, ...query }) : free;
   });
-  server.post('/v1/fleet/end', async (request, reply) => {
-    const body = readBody(fleetEndRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    return send(reply, await parts.ending.endFleet(body.value.removed, await whoAsks(parts, request)));
-  });
+  serve('endFleet', {}, async ({ body, by }) => parts.ending.endFleet(body.removed, await by()));
 }

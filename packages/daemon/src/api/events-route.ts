@@ -1,32 +1,28 @@
 import type { ServerResponse } from 'node:http';
-import type { EngineApi } from '@idunn/authority';
 import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import { beginEvents, send } from './answer.ts';
+import { beginEvents } from './answer.ts';
 import type { EventLog, NumberedEvent } from './event-log.ts';
+import type { ApiParts } from './parts.ts';
 import { visitors } from './requester.ts';
+import { serving } from './serve.ts';
 import { transactionAnswerOf } from './views.ts';
 
 /** A reader that falls this far behind is let go; it comes back and is told the rest. */
 const UNREAD_LIMIT_BYTES = 4 * 1024 * 1024;
 
-interface EventsQuery {
-  readonly transaction?: string;
-  readonly target?: string;
-  /** `true`: the region's events too, which a reader from before regions could not parse. */
-  readonly region?: string;
-  /** `true`: the transaction's progress so far comes before its snapshot. */
-  readonly output?: string;
-}
-
 /** `GET /v1/events`: what happens, as server-sent events, over reconnects without a gap. */
-export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: EventLog): void {
+export function eventsRoute(
+  server: FastifyInstance,
+  parts: Pick<ApiParts, 'engine' | 'requester'>,
+  log: EventLog,
+): void {
   const open = new Set<ServerResponse>();
   server.addHook('preClose', () => {
     for (const stream of open) stream.end();
   });
-  server.get<{ Querystring: EventsQuery }>('/v1/events', async (request, reply) => {
-    const { transaction, target, region, output } = request.query;
+  const serve = serving(server, parts);
+  serve('followEvents', {}, async ({ query: { transaction, target, region, output }, request, reply }) => {
     const sees = visitors.get(request.raw)?.sees;
     const wanted = ({ event }: NumberedEvent): boolean =>
       (sees === undefined || (event.event !== 'region' && sees(event.target))) &&
@@ -39,10 +35,10 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
     const earlier = output === 'true' && transaction !== undefined ? log.progressOf(transaction) : null;
     const early: NumberedEvent[] = [];
     const unsubscribeEarly = log.subscribe((numbered) => early.push(numbered));
-    const snapshot = missed === null && transaction !== undefined ? await engine.transaction(transaction) : null;
+    const snapshot = missed === null && transaction !== undefined ? await parts.engine.transaction(transaction) : null;
     unsubscribeEarly();
     if (missed === null && transaction !== undefined && snapshot === null) {
-      return send(reply, refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`)));
+      return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
     }
     const stream = beginEvents(reply);
     if (snapshot !== null && earlier !== null) stream.write(`event: output\ndata: ${JSON.stringify(earlier)}\n\n`);
@@ -59,6 +55,6 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
       unsubscribe();
       open.delete(stream);
     });
-    return reply;
+    return null;
   });
 }

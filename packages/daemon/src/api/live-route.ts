@@ -4,6 +4,7 @@ import { beginEvents } from './answer.ts';
 import { type EventLog, splitId } from './event-log.ts';
 import { type LiveStep, LiveWatch } from './live-watch.ts';
 import type { ApiParts } from './parts.ts';
+import { serving } from './serve.ts';
 
 /** `GET /v1/live`: the status as server-sent events, first whole and then what changes. */
 export function liveRoute(server: FastifyInstance, parts: ApiParts, events: EventLog): LiveWatch {
@@ -16,16 +17,16 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
     unsubscribe();
     closing.abort();
   });
-  server.get('/v1/live', async (request, reply) => {
+  const serve = serving(server, parts);
+  serve('followStatus', {}, async ({ request, reply, signal: gone }) => {
     const [life, version] = splitId(String(request.headers['last-event-id']));
-    const gone = new AbortController();
-    const stream = beginEvents(reply).on('close', () => gone.abort());
-    const signal = AbortSignal.any([gone.signal, closing.signal]);
+    const stream = beginEvents(reply);
+    const signal = AbortSignal.any([gone, closing.signal]);
     const steps = watch.follow(life === events.life ? version : null, signal);
     await pipeline(asEvents(steps, events.life), stream, { signal }).catch((err: unknown) => {
       if (!signal.aborted) request.log.error({ err }, 'the live status cannot be read');
     });
-    return reply;
+    return null;
   });
   return watch;
 }

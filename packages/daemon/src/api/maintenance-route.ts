@@ -1,10 +1,8 @@
 import { askedEntry, WHOLE_FLEET } from '@idunn/authority';
 import { type Clock, type JsonObject, ok, type RecordStore, StoreFault } from '@idunn/kernel';
-import { maintenanceRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
-import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
-import { whoAsks } from './requester.ts';
+import { serving } from './serve.ts';
 
 /** An upgrade that is told twice is found among so many of the fleet's newest entries. */
 const RECENT_ENTRIES = 100;
@@ -16,16 +14,14 @@ export function maintenanceRoute(
   store: Pick<RecordStore, 'history' | 'commit'>,
   clock: Clock,
 ): void {
-  server.post('/v1/fleet/maintenance', async (request, reply) => {
-    const read = readBody(maintenanceRequest, request.body);
-    if (!read.ok) return send(reply, read);
-    const { kind, ...body } = read.value;
+  const serve = serving(server, parts);
+  serve('recordMaintenance', {}, async ({ body: { kind, ...body }, by }) => {
     const recent = await store.history({ subject: WHOLE_FLEET, limit: RECENT_ENTRIES, newestFirst: true });
     const isRepeat =
       'upgrade' in body &&
       recent.some((one) => one.kind === kind && (one.body as JsonObject)['upgrade'] === body.upgrade);
     if (!isRepeat) {
-      const entry = askedEntry(await whoAsks(parts, request), {
+      const entry = askedEntry(await by(), {
         kind,
         subject: WHOLE_FLEET,
         atMs: clock.wallMs(),
@@ -34,6 +30,6 @@ export function maintenanceRoute(
       const result = await store.commit({ mutations: [], history: [entry] });
       if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${kind}: ${result.kind}`);
     }
-    return send(reply, ok({ recorded: true }));
+    return ok({ recorded: true });
   });
 }

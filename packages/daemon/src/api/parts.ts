@@ -37,6 +37,7 @@ import type {
 import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
+import type { AnswerOf } from '@idunn/schemas/calls';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
@@ -138,7 +139,11 @@ export interface ApiParts {
   readonly backups: BackupParts;
   readonly offsite?: OffsiteParts;
   readonly certificates: CertificateParts;
-  readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<unknown>>;
+  readonly adopt?: (
+    request: AdoptionRequest,
+    by: Requester,
+    signal: AbortSignal,
+  ) => Promise<Outcome<DeepReadonly<AnswerOf<'adopt'>>>>;
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly region?: RegionParts;

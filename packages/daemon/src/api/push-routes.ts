@@ -1,11 +1,12 @@
-import type { DeepReadonly, PushAnswer, Pushes } from '@idunn/client';
+import type { PushAnswer } from '@idunn/client';
 import { type Outcome, ok } from '@idunn/kernel';
 import { pushQuery } from '@idunn/schemas';
+import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
-import { readBody, send } from './answer.ts';
+import { readBody } from './answer.ts';
+import { type KnowsTarget, serving } from './serve.ts';
 import { uploadRoute } from './upload.ts';
 
-const PATH = '/v1/targets/:target/pushes';
 const PACK_LIMIT_BYTES = 4 * 1_024 ** 3;
 
 /** Both are refused unless the target's binding allows pushes (I11). */
@@ -21,19 +22,16 @@ export interface PushParts {
 /** Commits come in from a clone. Deploying one is a command like any other. */
 export function pushRoutes(
   server: FastifyInstance,
-  parts: PushParts,
-  knows: (target: string) => Promise<Outcome<'known'>>,
+  parts: Parameters<typeof serving>[1] & { readonly pushes: PushParts },
+  knows: KnowsTarget,
 ): void {
-  server.get<{ Params: { target: string } }>(PATH, async ({ params: { target } }, reply) => {
-    const known = await knows(target);
-    if (!known.ok) return send(reply, known);
-    const gone = new AbortController();
-    reply.raw.on('close', () => gone.abort());
-    const commits = await parts.known(target, gone.signal);
-    if (!commits.ok) return send(reply, commits);
-    return send(reply, ok<DeepReadonly<Pushes>>({ schema: 'idunn.pushes-view/v1', target, commits: commits.value }));
+  const serve = serving(server, parts);
+  serve('listPushes', { knows }, async ({ params: { target }, signal }) => {
+    const commits = await parts.pushes.known(target, signal);
+    return commits.ok ? ok({ schema: 'idunn.pushes-view/v1', target, commits: commits.value }) : commits;
   });
-  uploadRoute<PushAnswer>(server, { path: PATH, limitBytes: PACK_LIMIT_BYTES }, async ({ request, bytes, signal }) => {
+  const route = { ...routeOf('push'), limitBytes: PACK_LIMIT_BYTES };
+  uploadRoute<PushAnswer>(server, route, async ({ request, bytes, signal }) => {
     const { target = '' } = request.params;
     const query = readBody(pushQuery, { ...request.query });
     if (!query.ok) return query;
@@ -47,7 +45,7 @@ export function pushRoutes(
       }
     }
     const { commit, preview } = query.value;
-    const kept = await parts.take({ target, commit, preview: preview === 'true' }, counted(), signal);
+    const kept = await parts.pushes.take({ target, commit, preview: preview === 'true' }, counted(), signal);
     return kept.ok ? ok({ schema: 'idunn.push/v1', target, commit, bytes: count }) : kept;
   });
 }

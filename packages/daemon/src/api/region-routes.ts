@@ -1,21 +1,18 @@
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import { regionRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
-import { readBody, send } from './answer.ts';
-import { whileConnected } from './backup-routes.ts';
 import type { ApiParts } from './parts.ts';
-import { whoAsks } from './requester.ts';
+import { serving } from './serve.ts';
 
 /** `GET /v1/region` and `POST /v1/region`. */
 export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
   const outside = refused(refusal('region-missing', 'This machine is in no region.'));
-  server.get('/v1/region', async (_request, reply) => send(reply, (await parts.region?.look()) ?? outside));
-  server.post('/v1/region', async (request, reply) => {
-    const signal = whileConnected(reply);
-    const body = readBody(regionRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    return send(reply, (await parts.region?.act(body.value, await whoAsks(parts, request), signal)) ?? outside);
-  });
+  const serve = serving(server, parts);
+  serve('getRegion', {}, async () => (await parts.region?.look()) ?? outside);
+  serve(
+    'askRegion',
+    {},
+    async ({ body, by, signal }) => (await parts.region?.act(body, await by(), signal)) ?? outside,
+  );
 }
 
 /** For what only a service's home can do. Other members have its binding too, but neither its data nor its process. */

@@ -1,18 +1,15 @@
 import type { ReleaseCommand, ReleaseView } from '@idunn/authority';
-import type { BuildLife, DeepReadonly, LifeAnswer, LifeList } from '@idunn/client';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { admitRequest, retireRequest, revokeRequest } from '@idunn/schemas';
+import type { BuildLife, DeepReadonly, LifeAnswer } from '@idunn/client';
+import { ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
-import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
-import { releaseQuery } from './queries.ts';
 import { visitors, whoAsks } from './requester.ts';
+import { type Asked, serving } from './serve.ts';
 
 /** How long the answer to a revocation waits for the build to be gone, unless the request says otherwise. */
 const REVOKE_WAIT_MS = 60_000;
 
-type Named = FastifyRequest<{ Params: { build: string } }>;
 type Sees = (target: string) => boolean;
 
 /** A tenant's socket sees its own targets. Everybody else sees all. */
@@ -24,7 +21,7 @@ const unknownBuild = (named: string): Refusal => refusal('release-unknown', `No 
 
 /** The life of builds: what there is, and `revoke`, `retire` and `admit`. */
 export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
-  async function show(request: Named, waitMs: number, build = request.params.build) {
+  async function show(request: FastifyRequest, waitMs: number, build: string) {
     const { releases } = parts.engine;
     const sees = sightOf(request);
     const found = await releases.show(build, waitMs);
@@ -46,45 +43,38 @@ export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
     return ok<DeepReadonly<LifeAnswer>>(answer);
   }
 
-  async function change(request: Named, asked: Outcome<Verb>, waitMs = 0): Promise<Outcome<object>> {
-    if (!asked.ok) return asked;
-    const { build } = request.params;
+  async function change(
+    { request, params: { build } }: Pick<Asked<'getLife'>, 'request' | 'params'>,
+    verb: Verb,
+    waitMs = 0,
+  ) {
     const by = await whoAsks(parts, request);
     const sees = visitors.get(request.raw)?.sees;
     const all = sees === undefined ? [] : await parts.engine.releases.list();
     const whyForbidden = sees && ((view: ReleaseView) => whyNotForTenant(view, all, { build, sees, ...by }));
-    const changed = await parts.engine.releases.change({ ...asked.value, ...by, build, whyForbidden });
+    const changed = await parts.engine.releases.change({ ...verb, ...by, build, whyForbidden });
     if (!changed.ok) return changed;
     const shown = await show(request, waitMs, changed.value.build);
     return shown.ok ? ok({ ...shown.value, changed: changed.value.changed }) : shown;
   }
 
-  server.get('/v1/releases', async (request, reply) => {
+  const serve = serving(server, parts);
+  serve('listLives', {}, async ({ request }) => {
     const sees = sightOf(request);
     const stateVersion = await parts.engine.stateVersion();
     const builds = (await parts.engine.releases.list())
       .filter((view) => view.sealedFor !== OBSERVER_TARGET && targetsOf(view).some(sees))
       .map((view) => lifeOf(view, sees));
-    return send(reply, ok<DeepReadonly<LifeList>>({ schema: 'idunn.release-list/v1', stateVersion, builds }));
+    return ok({ schema: 'idunn.release-list/v1', stateVersion, builds });
   });
-  server.get('/v1/releases/:build', async (request: Named, reply) => {
-    const query = readQuery(releaseQuery, request.query);
-    return send(reply, query.ok ? await show(request, query.value.waitMs) : query);
+  serve('getLife', {}, ({ request, query, params }) => show(request, query.waitMs, params.build));
+  serve('revokeBuild', {}, (asked) => {
+    const { waitMs = REVOKE_WAIT_MS, ...body } = asked.body;
+    return change(asked, { ...body, verb: 'revoke' }, waitMs);
   });
-  server.post('/v1/releases/:build/revoke', async (request: Named, reply) => {
-    const body = readBody(revokeRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const { waitMs = REVOKE_WAIT_MS, ...asked } = body.value;
-    return send(reply, await change(request, ok({ ...asked, verb: 'revoke' }), waitMs));
-  });
-  server.post('/v1/releases/:build/retire', async (request: Named, reply) => {
-    const body = readBody(retireRequest, request.body ?? {});
-    return send(reply, await change(request, body.ok ? ok({ ...body.value, verb: 'retire' }) : body));
-  });
-  server.post('/v1/releases/:build/admit', async (request: Named, reply) => {
-    const body = readBody(admitRequest, request.body);
-    return send(reply, await change(request, body.ok ? ok({ ...body.value, verb: 'admit' }) : body));
-  });
+  const bodyIsOptional = { preValidation: async (request: FastifyRequest) => void (request.body ??= {}) };
+  serve('retireBuild', bodyIsOptional, (asked) => change(asked, { ...asked.body, verb: 'retire' }));
+  serve('admitBuild', {}, (asked) => change(asked, { ...asked.body, verb: 'admit' }));
 }
 
 type Verb<C = ReleaseCommand> = C extends unknown ? Omit<C, 'build' | 'actor' | 'tenant'> : never;

@@ -3,12 +3,9 @@ import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { API_HEADER, API_VERSION, type DeepReadonly, type ExecEvent, type ExecInput } from '@idunn/client';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { execInput, execRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
-import { readBody, send } from '../api/answer.ts';
-import type { KnowsTarget } from '../api/logs-route.ts';
 import type { ApiParts } from '../api/parts.ts';
-import { whoAsks } from '../api/requester.ts';
+import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ExecSession } from './service.ts';
 
 /** Of one piece of input, in base64. */
@@ -31,16 +28,12 @@ export function execRoutes(
     await Promise.allSettled([...sessions.values()].map(({ ended }) => ended));
   });
 
-  server.post('/v1/execs', async (request, reply) => {
-    const gone = new AbortController();
-    reply.raw.on('close', () => gone.abort());
-    const body = readBody(execRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const known = await knows(body.value.target);
-    const started = known.ok ? await parts.execs.start(body.value, await whoAsks(parts, request)) : known;
-    if (!started.ok) return send(reply, started);
+  const serve = serving(server, parts);
+  serve('exec', { knows }, async ({ body, by, signal, request, reply }) => {
+    const started = await parts.execs.start(body, await by());
+    if (!started.ok) return started;
     const session = started.value;
-    const over = AbortSignal.any([gone.signal, closing.signal]);
+    const over = AbortSignal.any([signal, closing.signal]);
     const end = (): void => session.end(closing.signal.aborted ? 'daemon-stopped' : 'caller-gone');
     over.addEventListener('abort', end);
     if (over.aborted) end();
@@ -55,21 +48,14 @@ export function execRoutes(
       reply.raw.destroy();
     }
     sessions.delete(session.run);
-    return reply;
+    return null;
   });
 
-  server.post<{ Params: { run: string } }>(
-    '/v1/execs/:run',
-    { bodyLimit: INPUT_LIMIT_BYTES },
-    async (request, reply) => {
-      const input = readBody(execInput, request.body);
-      if (!input.ok) return send(reply, input);
-      const session = sessions.get(request.params.run);
-      if (session === undefined)
-        return send(reply, refused(refusal('exec-unknown', `${request.params.run} does not run.`)));
-      return send(reply, ok({ taken: await give(session, input.value) }));
-    },
-  );
+  serve('sendExecInput', { bodyLimit: INPUT_LIMIT_BYTES }, async ({ params: { run }, body }) => {
+    const session = sessions.get(run);
+    if (session === undefined) return refused(refusal('exec-unknown', `${run} does not run.`));
+    return ok({ taken: await give(session, body) });
+  });
 }
 
 async function tell(session: ExecSession, response: ServerResponse, over: AbortSignal): Promise<void> {

@@ -1,10 +1,8 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { addServiceRequest, serviceWishes } from '@idunn/schemas';
-import type { FastifyInstance, FastifyReply } from 'fastify';
-import { readBody, send } from '../api/answer.ts';
+import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/parts.ts';
 import { whereElse } from '../api/region-routes.ts';
-import { whoAsks } from '../api/requester.ts';
+import { serving } from '../api/serve.ts';
 import type { DraftDeps } from './draft.ts';
 
 const WAITING_LIMIT = 8;
@@ -27,36 +25,31 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
   let last: Promise<unknown> = Promise.resolve();
   let waiting = 0;
   /** One at a time: they share an object cache, and the second must see the port and the name that the first took. */
-  async function inTurn<T>(reply: FastifyReply, work: (deps: DraftDeps, signal: AbortSignal) => Promise<Outcome<T>>) {
+  async function inTurn<T>(work: (deps: DraftDeps) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const { drafting } = parts;
     if (drafting === undefined || waiting >= WAITING_LIMIT) {
       const remedy = 'Ask again in a moment.';
-      return send(reply, refused(refusal('queue-full', 'The daemon reads no more repositories now.', { remedy })));
+      return refused(refusal('queue-full', 'The daemon reads no more repositories now.', { remedy }));
     }
-    const gone = new AbortController();
-    reply.raw.on('close', () => gone.abort());
     waiting += 1;
-    const result = last.then(() => work({ ...drafting, isKnown, unproven }, gone.signal)).finally(() => (waiting -= 1));
+    const result = last.then(() => work({ ...drafting, isKnown, unproven })).finally(() => (waiting -= 1));
     last = result.catch(() => undefined);
-    return send(reply, await result);
+    return result;
   }
 
-  server.post('/v1/services/draft', async (request, reply) => {
-    const body = readBody(serviceWishes, request.body);
-    if (!body.ok) return send(reply, body);
-    return inTurn(reply, async (deps, signal) => {
-      const drafted = await (await import('./draft.ts')).draftService(deps, body.value, signal);
+  const serve = serving(server, parts);
+  serve('draftService', {}, ({ body, signal }) =>
+    inTurn(async (deps) => {
+      const drafted = await (await import('./draft.ts')).draftService(deps, body, signal);
       return drafted.ok ? ok(drafted.value.draft) : drafted;
-    });
-  });
-  server.post('/v1/services', async (request, reply) => {
-    const body = readBody(addServiceRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const by = await whoAsks(parts, request);
-    return inTurn(reply, async (deps, signal) => {
-      const drafted = await (await import('./draft.ts')).draftService(deps, body.value.wishes, signal);
+    }),
+  );
+  serve('addService', {}, async ({ body, by, signal }) => {
+    const requester = await by();
+    return inTurn(async (deps) => {
+      const drafted = await (await import('./draft.ts')).draftService(deps, body.wishes, signal);
       if (!drafted.ok) return drafted;
-      return (await import('./add.ts')).addService(deps.context, drafted.value, body.value.digest, by);
+      return (await import('./add.ts')).addService(deps.context, drafted.value, body.digest, requester);
     });
   });
 }

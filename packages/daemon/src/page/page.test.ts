@@ -9,10 +9,10 @@ import { KEY_HEADER, type Login, PAGE_RELAY, type PageLink, type PageRole, type 
 import { type HistoryDraft, randomIds, risingId, type StoredRecord } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import * as schemas from '@idunn/schemas';
+import { CALLS, LOGIN } from '@idunn/schemas/calls';
 import type { LightMyRequestResponse as Response } from 'fastify';
 import { pino } from 'pino';
 import { EventLog } from '../api/event-log.ts';
-import { LOGIN, OPERATIONS } from '../api/openapi/operations.ts';
 import { apiServer } from '../api/server.ts';
 import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
 import { cookieLine } from './browser.ts';
@@ -174,7 +174,7 @@ test('Host, Origin and Sec-Fetch-Site must be the page’s', async (t) => {
 test('a route that the table lacks is refused for every role, and answers the operator as before', async (t) => {
   const { api, logIn, code } = daemon(t);
   const ada = await logIn('operate');
-  const all = Object.values(OPERATIONS).flatMap((group) => Object.values(group).map(({ route }): string => route));
+  const all = Object.values(CALLS).map(({ route }): string => route);
   assert.deepEqual(
     Object.keys(ROUTES).filter((route) => !all.includes(route)),
     [],

@@ -1,11 +1,11 @@
 import { KEY_HEADER, PAGE_RELAY } from '@idunn/client';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
-import { endSessionsRequest, linkRequest } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
-import { invalid, readBody, send } from '../api/answer.ts';
+import { invalid, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';
-import { visitors, whoAsks } from '../api/requester.ts';
+import { visitors } from '../api/requester.ts';
+import { serving } from '../api/serve.ts';
 import type { openPage, PageOptions } from './page.ts';
 
 export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
@@ -43,31 +43,27 @@ export function pageRoutes(
     return why === null ? undefined : send(reply, refused(why));
   });
 
-  api.get('/v1/page', async (_request, reply) => {
+  const serve = serving(api, parts);
+  serve('getPage', {}, async () => {
     await parts.fleet();
-    return send(reply, ok(await address()));
+    return ok(await address());
   });
-  api.post('/v1/page/links', async (request, reply) => {
-    const body = readBody(linkRequest, request.body);
-    if (!body.ok) return send(reply, body);
+  serve('makeLink', {}, async ({ body, by, request }) => {
     // The bridge refuses it first. Every role may do more than such a key.
     if (KEY_HEADER in request.headers) {
-      return send(reply, refused(refusal('access-denied', 'A restricted key gets no link to the page.')));
+      return refused(refusal('access-denied', 'A restricted key gets no link to the page.'));
     }
     const fleet = await parts.fleet();
-    const stewarded = body.value.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
-    for (const target of [body.value.target ?? [], stewarded].flat()) {
+    const stewarded = body.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
+    for (const target of [body.target ?? [], stewarded].flat()) {
       if (!fleet.ok || fleet.value.targets.includes(target) || (await parts.engine.target(target)) !== null) continue;
       const reason = `the fleet ${fleet.value.fleet} has no target ${target}`;
-      return send(reply, refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } })));
+      return refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } }));
     }
-    return send(reply, await (await page()).link(body.value, await whoAsks(parts, request)));
+    return (await page()).link(body, await by());
   });
-  api.get('/v1/page/sessions', async (_request, reply) => send(reply, ok(await (await page()).sessions())));
-  api.post('/v1/page/sessions/end', async (request, reply) => {
-    const body = readBody(endSessionsRequest, request.body);
-    return send(reply, body.ok ? await (await page()).end(body.value.id, await whoAsks(parts, request)) : body);
-  });
+  serve('listSessions', {}, async () => ok(await (await page()).sessions()));
+  serve('endSessions', {}, async ({ body, by }) => (await page()).end(body.id, await by()));
   // The relay puts all of a browser's requests on this one path, so none can reach a route with the operator's rights.
   api.route({
     method: ['GET', 'POST'],

@@ -1,10 +1,9 @@
 import { API_HEADER, API_VERSION, type DeepReadonly, type PackageEvent } from '@idunn/client';
-import { ok, refusal, refused } from '@idunn/kernel';
-import { packageRequest } from '@idunn/schemas';
+import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import { problemOf, readBody, send } from '../api/answer.ts';
-import type { KnowsTarget } from '../api/logs-route.ts';
+import { problemOf } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';
+import { type KnowsTarget, serving } from '../api/serve.ts';
 
 const AT_ONCE = 4;
 const LIMIT_MS = 6 * 3_600_000;
@@ -15,23 +14,22 @@ const BODY_LIMIT_BYTES = 12 * 1_048_576;
 /** `POST /v1/packages` answers with its progress, and works only while that answer is open. */
 export function packagesRoute(
   server: FastifyInstance,
-  { transferPackage, clock, timers }: Pick<ApiParts, 'transferPackage' | 'clock' | 'timers'>,
+  parts: Pick<ApiParts, 'requester' | 'transferPackage' | 'clock' | 'timers'>,
   knows: KnowsTarget,
 ): void {
+  const { transferPackage, clock, timers } = parts;
   const underWay = new Set<AbortController>();
   server.addHook('preClose', async () => {
     for (const work of underWay) work.abort();
   });
-  server.post('/v1/packages', { bodyLimit: BODY_LIMIT_BYTES }, async (request, reply) => {
+  const serve = serving(server, parts);
+  serve('transferPackage', { knows, bodyLimit: BODY_LIMIT_BYTES }, async ({ body, signal, request, reply }) => {
     const work = new AbortController();
-    reply.raw.on('close', () => work.abort());
-    const body = readBody(packageRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const known = 'target' in body.value ? await knows(body.value.target) : ok(null);
-    if (!known.ok) return send(reply, known);
+    signal.addEventListener('abort', () => work.abort());
+    if (signal.aborted) work.abort();
     if (underWay.size >= AT_ONCE) {
       const remedy = 'Repeat the command when one of them has ended.';
-      return send(reply, refused(refusal('queue-full', `${AT_ONCE} packages are under way.`, { remedy })));
+      return refused(refusal('queue-full', `${AT_ONCE} packages are under way.`, { remedy }));
     }
     underWay.add(work);
     const stopLimit = timers.after(LIMIT_MS, () => work.abort());
@@ -39,7 +37,7 @@ export function packagesRoute(
     reply.raw.writeHead(200, { 'content-type': 'application/x-ndjson', [API_HEADER]: String(API_VERSION) });
     const tell = (event: DeepReadonly<PackageEvent>): void => void reply.raw.write(`${JSON.stringify(event)}\n`);
     let toldMs = Number.NEGATIVE_INFINITY;
-    const done = await transferPackage(body.value, work.signal, ({ doneBytes, totalBytes }) => {
+    const done = await transferPackage(body, work.signal, ({ doneBytes, totalBytes }) => {
       if (clock.monotonicMs() - toldMs < PROGRESS_EVERY_MS || reply.raw.writableNeedDrain) return;
       toldMs = clock.monotonicMs();
       tell({ schema: 'idunn.package-progress/v1', doneBytes, totalBytes });
@@ -51,6 +49,6 @@ export function packagesRoute(
     underWay.delete(work);
     tell(done.ok ? done.value : problemOf(done.refusal));
     reply.raw.end();
-    return reply;
+    return null;
   });
 }

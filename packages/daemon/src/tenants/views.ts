@@ -1,10 +1,10 @@
 import type { DeepReadonly, FleetAnswer, Incidents, SecretList, Status } from '@idunn/client';
 import { type Outcome, ok, type RecordStore, refused } from '@idunn/kernel';
+import { historyQuery, incidentsQuery, statusQuery } from '@idunn/schemas/shapes';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { readQuery, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';
-import { historyQuery, incidentsQuery, statusQuery } from '../api/queries.ts';
 import { readFleetStatus, readTargets } from '../api/status.ts';
 import { historyOf } from '../api/views.ts';
 import { notOwn, type Tenancy } from './permit.ts';

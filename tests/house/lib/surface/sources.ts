@@ -1,5 +1,7 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CALLS, type CallName } from '@idunn/schemas/calls';
+import * as shapes from '@idunn/schemas/shapes';
 import type { Node } from 'typescript/unstable/ast';
 import {
   isCallExpression,
@@ -23,7 +25,7 @@ const TEXTS: ReadonlySet<string> = new Set(['kernel.catalogue', 'kernel.catalogu
 type Sources = readonly [path: RegExp, text: RegExp];
 const DOCUMENTS: Sources = [/^(?:cli|agent)\//, /'idunn\./];
 const FORMATS: Sources = [/^(?!(?:cli|agent|simulator|web)\/)/, /\bschema[:,]/];
-const ROUTES: Sources = [/^daemon\//, /['`]\/(?:v1\/|metrics)/];
+const ROUTES: Sources = [/^daemon\//, /['`]\/(?:v1\/|metrics)|\bserve\(/];
 
 /** What the observer signs, each with its export of `@idunn/readiness`. No source names the two side by side. */
 const OBSERVER_SIGNS = {
@@ -54,7 +56,7 @@ export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'exports' | 
       exports: readOtherExports(checker, program),
       documents: entriesIn(program, DOCUMENTS, (node) => readDocument(reader, checker, node)),
       formats: readFormats(reader, checker, program),
-      routes: entriesIn(program, ROUTES, (node) => readRoute(reader, checker, node)),
+      routes: entriesIn(program, ROUTES, (node) => readServed(node) ?? readRoute(reader, checker, node)),
     };
   } finally {
     api.close();
@@ -183,6 +185,21 @@ function schemaAt(checker: Checker, node: Node): string | null {
   const type = checker.getTypeAtLocation(isPropertyAssignment(node) ? node.initializer : node.name);
   const text = type === undefined ? '' : checker.typeToString(type);
   return /^(?:ZodLiteral<)?"(idunn\.[^"]+)">?$/.exec(text)?.[1] ?? null;
+}
+
+/** `serve('NAME', …)`: the route of that call, with the parameters that the daemon parses for it. */
+function readServed(node: Node): Entry | null {
+  if (!isCallExpression(node) || node.expression.getText() !== 'serve') return null;
+  const [name] = node.arguments;
+  if (name === undefined || !isStringLiteral(name) || !(name.text in CALLS)) return null;
+  const { route, query } = CALLS[name.text as CallName];
+  const texts = (names: readonly string[]): Tree => Object.fromEntries(names.map((one) => [one, 'string']));
+  const inPath = route.match(/(?<=:)\w+/g);
+  const fields = query === null ? [] : Object.entries<{ _zod: { optin?: string | undefined } }>(shapes[query].shape);
+  const inQuery = fields.map(([field, { _zod }]) => (_zod.optin === undefined ? field : `${field}?`));
+  const asked = { ...(inPath && { Params: texts(inPath) }), ...(query && { 'Querystring?': texts(inQuery) }) };
+  // The records say only 'route' where a release did not declare the parameters.
+  return [route, oneOf(['route', asked])];
 }
 
 /** `server.get<{ Querystring: … }>('/v1/…', …)`. */

@@ -3,6 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { test } from 'node:test';
 import { PAGE_RELAY } from '@idunn/client';
 import { randomIds } from '@idunn/kernel';
+import { CALLS } from '@idunn/schemas/calls';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { FastifyInstance } from 'fastify';
@@ -13,11 +14,11 @@ import { readBody } from '../answer.ts';
 import { EventLog } from '../event-log.ts';
 import { maintenanceRoute } from '../maintenance-route.ts';
 import type { ApiParts } from '../parts.ts';
+import { shapeOf } from '../serve.ts';
 import { apiServer } from '../server.ts';
 import { openApiDocument } from './document.ts';
-import { OPERATIONS } from './operations.ts';
 
-const operations = Object.values(OPERATIONS).flatMap((group) => Object.values(group));
+const operations = Object.values(CALLS);
 
 /** A server with every optional part, and the routes that it has. */
 function wholeServer() {
@@ -54,15 +55,15 @@ test('the operations are the routes of the server', async () => {
   const { server, routes } = wholeServer();
   await server.ready();
   const described = operations.map(({ route }) => route);
-  assert.deepEqual(described.toSorted(), routes.toSorted(), 'mend api/openapi/operations.ts');
+  assert.deepEqual(described.toSorted(), routes.toSorted());
 });
 
 test('each route refuses a body by the schema that describes it', async () => {
   const { server } = wholeServer();
   const payload = { unheardOf: true };
   for (const { route, body } of operations) {
-    if (body === undefined || body === 'bytes') continue;
-    const expected = readBody(body, payload);
+    if (body === null || body === 'bytes') continue;
+    const expected = readBody(shapeOf(body), payload);
     assert.ok(!expected.ok, route);
     const answer = await server.inject({ method: 'POST', url: urlOf(route), payload });
     assert.equal(answer.json<{ refusal: { reason: string } }>().refusal.reason, expected.refusal.reason, route);

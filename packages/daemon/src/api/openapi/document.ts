@@ -1,7 +1,8 @@
 import { API_VERSION } from '@idunn/client';
 import * as shapes from '@idunn/schemas';
+import { CALL_GROUPS, type Call, LOGIN } from '@idunn/schemas/calls';
 import { z } from 'zod';
-import { type ApiOperation, LOGIN, OPERATIONS } from './operations.ts';
+import { shapeOf } from '../serve.ts';
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
@@ -28,7 +29,7 @@ export function openApiDocument(): Record<string, unknown> {
     return { $ref: `${COMPONENTS}${registry.get(shape)?.id}` };
   };
   const paths: Record<string, Record<string, unknown>> = {};
-  const groups = { ...OPERATIONS, 'Login, at the page’s address': LOGIN };
+  const groups = { ...CALL_GROUPS, 'Login, at the page’s address': LOGIN };
   for (const [tag, operations] of Object.entries(groups)) {
     for (const [operationId, operation] of Object.entries(operations)) {
       const [method = '', path = ''] = operation.route.split(' ');
@@ -61,7 +62,7 @@ export function openApiDocument(): Record<string, unknown> {
 }
 
 function describe(
-  { route, summary, query, body, answer, as }: ApiOperation,
+  { route, summary, query, body, answer, as }: Call,
   refTo: (shape: z.ZodType, part: 'Request' | 'Answer') => JsonSchema,
 ): Record<string, unknown> {
   const inPath = [...route.matchAll(/:(\w+)/g)].map(([, name]) => ({
@@ -70,7 +71,7 @@ function describe(
     required: true,
     schema: { type: 'string' },
   }));
-  const { properties = {}, required = [] } = query === undefined ? {} : z.toJSONSchema(query, WRITING);
+  const { properties = {}, required = [] } = query === null ? {} : z.toJSONSchema(shapeOf(query), WRITING);
   const inQuery = Object.entries(properties).map(([name, schema]) => ({
     name,
     in: 'query',
@@ -80,7 +81,7 @@ function describe(
   const content =
     body === 'bytes'
       ? { 'application/octet-stream': {} }
-      : body && { 'application/json': { schema: refTo(body, 'Request') } };
+      : body && { 'application/json': { schema: refTo(shapeOf(body), 'Request') } };
   const isStream = as !== undefined && as !== 'text/plain';
   return {
     summary,
@@ -89,7 +90,7 @@ function describe(
     responses: {
       200: {
         description: isStream ? 'A stream. The schema is that of each message or line.' : 'The answer.',
-        content: { [as ?? 'application/json']: { schema: refTo(answer, 'Answer') } },
+        content: { [as ?? 'application/json']: { schema: refTo(shapeOf(answer), 'Answer') } },
       },
       default: { $ref: '#/components/responses/Refusal' },
     },

@@ -1,5 +1,5 @@
-import { RELEASE_WAIT_LIMIT_MS } from '@idunn/schemas';
 import { z } from 'zod';
+import { RELEASE_WAIT_LIMIT_MS } from '../release.ts';
 
 const HISTORY_LIMIT = 1_000;
 const HISTORY_DEFAULT = 50;
@@ -54,3 +54,22 @@ export const logsQuery = mainLogQuery.extend({
 });
 
 export const accessLogQuery = logsQuery.pick({ lines: true, since: true, follow: true });
+
+const text = z.string().optional();
+
+export const eventsQuery = z.object({
+  transaction: text,
+  target: text,
+  /** `true`: also the region's events, which a reader from before regions could not parse. */
+  region: text,
+  /** `true`: the transaction's progress so far comes before its snapshot. */
+  output: text,
+});
+
+export const graphQuery = z.object({ subject: text });
+
+export const batchQuery = z.object({ after: text });
+
+export const artifactQuery = z.object({ bytes: text });
+
+export const secretsQuery = z.object({ target: text });

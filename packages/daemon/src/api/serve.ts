@@ -1,0 +1,73 @@
+import type { Requester } from '@idunn/authority';
+import type { DeepReadonly } from '@idunn/client';
+import { type Outcome, ok } from '@idunn/kernel';
+import {
+  type AnswerOf,
+  type BodyOf,
+  CALLS,
+  type CallName,
+  type ParameterOf,
+  type QueryOf,
+  routeOf,
+  type ShapeName,
+} from '@idunn/schemas/calls';
+import * as shapes from '@idunn/schemas/shapes';
+import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from 'fastify';
+import type { z } from 'zod';
+import { readBody, readQuery, send } from './answer.ts';
+import { whoAsks } from './requester.ts';
+
+export type KnowsTarget = (target: string) => Promise<Outcome<'known'>>;
+
+/** A request whose body and query have passed the schemas of its call. */
+export interface Asked<Name extends CallName> {
+  readonly params: Readonly<Record<ParameterOf<Name>, string>>;
+  readonly body: BodyOf<Name>;
+  readonly query: QueryOf<Name>;
+  readonly by: () => Promise<Requester>;
+  /** Aborts when the client is gone. */
+  readonly signal: AbortSignal;
+  readonly request: FastifyRequest;
+  readonly reply: FastifyReply;
+}
+
+/** `null`: the handler has taken the reply over, to write a stream. */
+type Handler<Name extends CallName> = (asked: Asked<Name>) => Promise<Outcome<DeepReadonly<AnswerOf<Name>>> | null>;
+
+interface Options extends RouteShorthandOptions {
+  /** Checks the target that the path or the body names, before the handler runs. */
+  readonly knows?: KnowsTarget;
+}
+
+export const shapeOf = (name: ShapeName): z.ZodType => (shapes as Record<string, unknown>)[name] as z.ZodType;
+
+export type Serve = <Name extends CallName>(name: Name, options: Options, handler: NoInfer<Handler<Name>>) => void;
+
+/** Returns the function that adds the route of one call of `CALLS` to the server. */
+export function serving(server: FastifyInstance, parts: Parameters<typeof whoAsks>[0]): Serve {
+  return (name: CallName, { knows, ...options }: Options, handler: unknown) => {
+    const call = CALLS[name];
+    const { method, path } = routeOf(name);
+    async function answer(request: FastifyRequest, reply: FastifyReply): Promise<Outcome<unknown> | null> {
+      const gone = new AbortController();
+      reply.raw.on('close', () => gone.abort());
+      const body = call.body === null || call.body === 'bytes' ? NONE : readBody(shapeOf(call.body), request.body);
+      if (!body.ok) return body;
+      const query = call.query === null ? NONE : readQuery(shapeOf(call.query), request.query);
+      if (!query.ok) return query;
+      const target = targetIn(request.params) ?? targetIn(body.value);
+      const known = target === null ? undefined : await knows?.(target);
+      if (known?.ok === false) return known;
+      const by = () => whoAsks(parts, request);
+      const asked = { params: request.params, body: body.value, query: query.value, by, signal: gone.signal };
+      return (handler as (asked: object) => Promise<Outcome<unknown> | null>)({ ...asked, request, reply });
+    }
+    server[method === 'GET' ? 'get' : 'post'](path, options, async (request, reply) => {
+      const outcome = await answer(request, reply);
+      return outcome === null ? reply : send(reply, outcome);
+    });
+  };
+}
+
+const NONE: Outcome<undefined> = ok(undefined);
+const targetIn = (fields: unknown): string | null => (fields as { target?: string | null } | undefined)?.target ?? null;

@@ -1,0 +1,203 @@
+import { type Call, get, post } from './call.ts';
+
+const status = {
+  getVersion: get('/v1/version', 'The daemon and its helpers', 'version'),
+  getFleet: get('/v1/fleet', 'The fleet as its files stand now', 'fleet'),
+  getStatus: get('/v1/status', 'Every target or one, read now', 'status', { query: 'statusQuery' }),
+  followStatus: get('/v1/live', 'The status, and then what changes', 'liveMessage', { as: 'text/event-stream' }),
+  followEvents: get('/v1/events', 'What happens, as it happens', 'eventMessage', {
+    query: 'eventsQuery',
+    as: 'text/event-stream',
+  }),
+  getGraph: get('/v1/graph', 'What targets need of each other', 'graph', { query: 'graphQuery' }),
+  listIncidents: get('/v1/incidents', 'Open incidents, and with all those that are over', 'incidents', {
+    query: 'incidentsQuery',
+  }),
+  getHistory: get('/v1/history', 'The chained history', 'history', { query: 'historyQuery' }),
+  inspect: get('/v1/inspect/:id', 'What is on record under an id', 'inspect'),
+  verify: get('/v1/verify/:target', 'Check what is admitted, from its bytes', 'verify', { query: 'verifyQuery' }),
+  getDoctor: get('/v1/doctor', 'Check the machine and the fleet', 'doctor'),
+  getLadder: get('/v1/ladder', 'Observe the ladder that fleet.toml names', 'ladderAnswer'),
+  getMetrics: get('/metrics', 'Metrics for Prometheus', 'metricsText', { as: 'text/plain' }),
+  getOpenApi: get('/v1/openapi.json', 'This document', 'openApi'),
+};
+
+const deployments = {
+  plan: post('/v1/plan', 'Plan a deployment', 'planRequest', 'anyPlan'),
+  planRollback: post('/v1/plan/rollback', 'Plan a rollback', 'rollbackPlanRequest', 'anyPlan'),
+  command: post('/v1/commands', 'Begin a transaction, or end one', 'commandRequest', 'operationReceipt'),
+  getTransaction: get('/v1/transactions/:id', 'One transaction', 'transactionAnswer'),
+  listReleases: get('/v1/targets/:target/releases', 'What a rollback can go to', 'releases'),
+  getRollout: get('/v1/targets/:target/rollout', 'The newest rollout, ended or not', 'rolloutAnswer'),
+  pauseRollout: post('/v1/targets/:target/rollout/pause', 'Keep the share', 'steerRequest', 'steerReceipt'),
+  resumeRollout: post('/v1/targets/:target/rollout/resume', 'End a pause', 'steerRequest', 'steerReceipt'),
+  advanceRollout: post('/v1/targets/:target/rollout/advance', 'Skip a stage', 'advanceRequest', 'steerReceipt'),
+  abortRollout: post('/v1/targets/:target/rollout/abort', 'End the candidate', 'steerRequest', 'steerReceipt'),
+  previewRemoval: get('/v1/targets/:target/removal', 'What a removal would leave', 'removal', {
+    query: 'removalQuery',
+  }),
+  planBatch: post('/v1/batches/plan', 'Order several targets', 'batchPlanRequest', 'batchPlan'),
+  submitBatch: post('/v1/batches', 'Begin one command over several targets', 'batchRequest', 'batchAnswer'),
+  getBatch: get('/v1/batches/:id', 'One batch; with after, once its version has changed', 'batchAnswer', {
+    query: 'batchQuery',
+  }),
+  cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', 'batchCancelRequest', 'batchAnswer'),
+  draftService: post('/v1/services/draft', 'Draft the files of a new service', 'serviceWishes', 'serviceDraft'),
+  addService: post('/v1/services', 'Write the binding of a draft', 'addServiceRequest', 'serviceDraft'),
+  listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
+  changeVariables: post(
+    '/v1/targets/:target/variables',
+    'Set or unset variables in the binding',
+    'changeVariablesRequest',
+    'variableChanges',
+  ),
+  setMaintenance: post(
+    '/v1/targets/:target/maintenance',
+    'Have a route answer 503, or serve again',
+    'routeMaintenanceRequest',
+    'routeMaintenance',
+  ),
+  setStop: post('/v1/stops', 'Engage or clear a freeze or a hold', 'stopRequest', 'stopChange'),
+  adopt: post('/v1/adoptions', 'One action of an adoption', 'adoptionRequest', 'adopted'),
+};
+
+const builds = {
+  listPushes: get('/v1/targets/:target/pushes', 'Commits that a push may leave out', 'pushes'),
+  push: post('/v1/targets/:target/pushes', 'Send a Git pack', 'bytes', 'push', { query: 'pushQuery' }),
+  uploadArtifact: post('/v1/targets/:target/artifacts', 'Send a prebuilt artifact', 'bytes', 'artifactUploaded', {
+    query: 'artifactQuery',
+  }),
+  getBuild: get('/v1/builds/:build', 'One sealed build', 'build'),
+  listLives: get('/v1/releases', 'Builds in use, and all that are retired or revoked', 'lifeList'),
+  getLife: get('/v1/releases/:build', 'The life of one build', 'lifeAnswer', { query: 'releaseQuery' }),
+  revokeBuild: post('/v1/releases/:build/revoke', 'End a build everywhere', 'revokeRequest', 'lifeAnswer'),
+  retireBuild: post('/v1/releases/:build/retire', 'Let a build run out', 'retireRequest', 'lifeAnswer'),
+  admitBuild: post('/v1/releases/:build/admit', 'Allow a build again', 'admitRequest', 'lifeAnswer'),
+  exportBuild: post('/v1/builds/:build/export', 'Copy a build out', null, 'exportedBuild'),
+  takeBuild: post('/v1/builds', 'Take an exported build in', 'takeBuildRequest', 'build'),
+  transferPackage: post('/v1/packages', 'Pack, push or pull a package', 'packageRequest', 'packageEvent', {
+    as: 'application/x-ndjson',
+  }),
+  listAuthorizations: get('/v1/targets/:target/authorizations', 'Signed release authorizations', 'authorizations'),
+  authorize: post(
+    '/v1/authorizations',
+    'Submit a signed release authorization',
+    'authorizationRequest',
+    'authorization',
+  ),
+};
+
+const processes = {
+  getLog: get('/v1/targets/:target/logs', 'The last lines of the main process', 'logLines', { query: 'mainLogQuery' }),
+  followLog: get('/v1/targets/:target/logs/follow', 'Follow the main process', 'logText', {
+    query: 'mainLogQuery',
+    as: 'text/plain',
+  }),
+  readLogs: get('/v1/targets/:target/logs/entries', 'Lines with their process and time', 'logEntry', {
+    query: 'logsQuery',
+    as: 'application/x-ndjson',
+  }),
+  readAccessLog: get('/v1/targets/:target/logs/access', 'The requests of a route', 'accessLine', {
+    query: 'accessLogQuery',
+    as: 'application/x-ndjson',
+  }),
+  exec: post('/v1/execs', 'Run a command beside a service', 'execRequest', 'execEvent', {
+    as: 'application/x-ndjson',
+  }),
+  sendExecInput: post('/v1/execs/:run', 'Send input to such a command', 'execInput', 'inputTaken'),
+  listJobs: get('/v1/targets/:target/jobs', 'Scheduled jobs', 'jobs'),
+  runJob: post('/v1/job-runs', 'Run a job now', 'jobRunRequest', 'jobRun'),
+};
+
+const backups = {
+  listBackups: get('/v1/targets/:target/backups', 'Kept backups', 'backups'),
+  backUp: post('/v1/backups', 'Take a backup', 'backupRequest', 'backup'),
+  verifyBackup: post('/v1/backups/verify', 'Check a file as a restore would', 'checkBackupRequest', 'backup'),
+  getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', 'offsite'),
+  initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', 'offsiteInitRequest', 'offsite'),
+  backUpOffsite: post('/v1/offsite/backups', 'Back up and upload everything', 'offsiteBackupRequest', 'offsite'),
+};
+
+const secrets = {
+  listSecrets: get('/v1/secrets', 'Names of secrets, never a value', 'secretList', { query: 'secretsQuery' }),
+  setSecrets: post('/v1/targets/:target/secrets', 'Store secrets', 'setSecretsRequest', 'secretChanges'),
+  removeSecret: post('/v1/targets/:target/secrets/remove', 'Remove a secret', 'removeSecretRequest', 'secretChanges'),
+  rotateSecretKey: post(
+    '/v1/secrets/rotate-key',
+    'Replace the key that encrypts them',
+    'rotateSecretKeyRequest',
+    'secretKeyRotated',
+  ),
+  listKeys: get('/v1/keys', 'Public keys', 'keys'),
+  createKey: post('/v1/keys', 'Make a service signer', 'keyRequest', 'key'),
+  rotateKey: post('/v1/keys/rotate', 'Make the signer of the next deployment', 'rotateKeyRequest', 'key'),
+  listCertificates: get('/v1/certificates', 'Certificates by ACME', 'certificates'),
+  listTargetCertificates: get('/v1/targets/:target/certificates', 'Those of one target', 'certificates'),
+  renewCertificate: post(
+    '/v1/certificates/renew',
+    'Order a certificate now',
+    'renewCertificateRequest',
+    'certificateAnswer',
+  ),
+};
+
+const machines = {
+  listMachines: get('/v1/machines', 'Machines with an agent, never a join code', 'machineList'),
+  addMachine: post('/v1/machines', 'Make a join code that works once', 'addMachineRequest', 'machineInvitation'),
+  removeMachine: post('/v1/machines/:name/remove', 'End an agent’s rights', 'removeMachineRequest', 'machineRemoval'),
+};
+
+const page = {
+  getPage: get('/v1/page', 'Where the daemon listens for browsers', 'pageAddress'),
+  makeLink: post('/v1/page/links', 'Make a link that logs in once', 'linkRequest', 'pageLink'),
+  listSessions: get('/v1/page/sessions', 'Sessions and unused links', 'sessions'),
+  endSessions: post('/v1/page/sessions/end', 'End one session, or all', 'endSessionsRequest', 'sessions'),
+};
+
+const fleet = {
+  endFleet: post('/v1/fleet/end', 'End the helpers and the daemon', 'fleetEndRequest', 'fleetEnding'),
+  recordMaintenance: post(
+    '/v1/fleet/maintenance',
+    'Enter an upgrade or a backup in the history',
+    'maintenanceRequest',
+    'maintenanceRecorded',
+  ),
+  getRegion: get('/v1/region', 'The region, read now', 'regionAnswer'),
+  askRegion: post('/v1/region', 'One action on the region', 'regionRequest', 'regionResult'),
+};
+
+/**
+ * Every call of the API, by the name that a generated client gives it. The daemon's routes, the client and the OpenAPI
+ * document take a call's path and shapes from here.
+ */
+export const CALLS = {
+  ...status,
+  ...deployments,
+  ...builds,
+  ...processes,
+  ...backups,
+  ...secrets,
+  ...machines,
+  ...page,
+  ...fleet,
+};
+
+/** The calls by their heading in the reference. */
+export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
+  Status: status,
+  Deployments: deployments,
+  Builds: builds,
+  Processes: processes,
+  Backups: backups,
+  'Secrets and keys': secrets,
+  Machines: machines,
+  'The page': page,
+  'Fleet and region': fleet,
+};
+
+/** What the page's gate answers itself. The operator's socket has none of these. */
+export const LOGIN: Readonly<Record<string, Call>> = {
+  logIn: post('/v1/session', 'Spend a link, for a cookie and a key', 'loginRequest', 'login'),
+  getSession: get('/v1/session', 'Who is logged in', 'session'),
+  logOut: post('/v1/session/end', 'End this session', null, 'sessionEnded'),
+};
