@@ -1,210 +1,14 @@
 import { z } from 'zod';
 import { digest, instant, refusal, rollout } from './common.ts';
-import { manager, proxy } from './drivers.ts';
 import { graphContract } from './graph.ts';
+import { artifact, gitlink, runner, step } from './plan/build.ts';
+import { capability, contract, deadlines, steward } from './plan/deployment.ts';
+import { health } from './plan/health.ts';
+import { launch, launchValue, program } from './plan/launch.ts';
+import { route, site } from './plan/route.ts';
+import { secret } from './plan/secret.ts';
+import { region, rehearsal, state } from './plan/state.ts';
 import { plannedPolicy } from './rollout.ts';
-
-const listenAddress = z.object({ host: z.string(), port: z.int() });
-const limits = z.object({
-  memoryBytes: z.number().nullable(),
-  processes: z.number().nullable(),
-  openFiles: z.number().nullable(),
-  cpuMillis: z.exactOptional(z.number()),
-  logBytes: z.number(),
-  logFiles: z.number(),
-});
-
-const namedGroup = z.object({ name: z.string(), gid: z.int() });
-
-const launchPart = z.union([z.object({ literal: z.string() }), z.object({ slot: z.string() })]);
-const launchValue = z.union([launchPart, z.object({ parts: z.array(launchPart) })]);
-const packaged = z.object({ artifact: z.string(), path: z.string() });
-
-const interpreted = {
-  kind: z.literal('interpreter'),
-  digest,
-  entry: packaged,
-  args: z.exactOptional(z.array(launchValue)),
-  module: z.exactOptional(z.string()),
-};
-const program = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('artifact'), ...packaged.shape }),
-  z.object({
-    kind: z.literal('image'),
-    image: z.union([z.string(), z.object({ artifact: z.string() })]),
-    entrypoint: z.exactOptional(z.array(z.string())),
-  }),
-  z.discriminatedUnion('origin', [
-    z.object({ ...interpreted, origin: z.literal('host'), path: z.string() }),
-    z.object({ ...interpreted, origin: z.literal('input'), artifact: z.string() }),
-  ]),
-]);
-
-const anySecret = {
-  name: z.string(),
-  variables: z.exactOptional(z.array(z.string())),
-  around: z.exactOptional(z.record(z.string(), z.object({ before: z.string(), after: z.string() }))),
-  carriedFor: z.exactOptional(z.string()),
-};
-const fileSecret = z.object({ ...anySecret, file: z.string() });
-const storedSecret = z.object({ ...anySecret, storedFor: z.string(), storedAs: z.exactOptional(z.string()) });
-const secret = z.union([
-  fileSecret,
-  storedSecret,
-  z.object({
-    ...anySecret,
-    command: z.array(z.string()),
-    environment: z.record(z.string(), z.string()),
-    secrets: z.array(z.union([fileSecret, storedSecret])),
-    timeoutMs: z.number(),
-  }),
-]);
-
-const launch = z.object({
-  program,
-  /** What a start script turns into by `exec`. */
-  becomes: z.exactOptional(program),
-  args: z.array(launchValue),
-  cwd: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),
-  environment: z.record(z.string(), launchValue),
-  /** Names and sources of secrets; never a value (F30). */
-  secrets: z.array(secret),
-  endpoint: z
-    .object({
-      protocol: z.enum(['http', 'tcp']),
-      host: z.string(),
-      fromPort: z.int(),
-      toPort: z.int(),
-      socket: z.literal(true).optional(),
-    })
-    .nullable(),
-  limits,
-  /** Whom the program runs as; the second user takes turns with the first. Left out: the daemon's own user. */
-  identity: z.exactOptional(
-    z.object({
-      users: z
-        .array(z.object({ name: z.string(), uid: z.int() }))
-        .min(1)
-        .max(2),
-      group: namedGroup,
-    }),
-  ),
-  manager: z.exactOptional(manager),
-  /** Scratch paths and mounted stores in the service's artifact. Left out: it is read-only. */
-  writable: z.exactOptional(
-    z.object({
-      artifact: z.string(),
-      scratch: z.array(z.string()),
-      mounts: z.array(z.object({ path: z.string(), store: z.string() })),
-    }),
-  ),
-  singleProcess: z.boolean(),
-  compiled: z.exactOptional(
-    z.array(z.object({ artifact: z.string(), path: z.string(), args: z.array(z.string()), timeoutMs: z.number() })),
-  ),
-  jobs: z.exactOptional(
-    z.array(
-      z.object({
-        id: z.string(),
-        program,
-        args: z.array(launchValue),
-        schedule: z.object({ cron: z.string(), timeZone: z.string() }),
-        overlap: z.enum(['skip', 'queue', 'replace']),
-        timeoutMs: z.number(),
-      }),
-    ),
-  ),
-  /** Further processes beside the main one. */
-  companions: z.exactOptional(
-    z.array(
-      z.object({
-        name: z.string(),
-        program,
-        becomes: z.exactOptional(program),
-        args: z.array(launchValue),
-        settleMs: z.number(),
-        rehearsed: z.boolean(),
-        onExit: z.enum(['restart-process', 'restart-target']),
-      }),
-    ),
-  ),
-});
-
-const deadlines = z.object({
-  materializeMs: z.number(),
-  sealMs: z.number(),
-  startMs: z.number(),
-  warmingMs: z.number(),
-  handoverMs: z.number(),
-  relinquishMs: z.number(),
-  readyMs: z.number(),
-  routeMs: z.number(),
-  stopMs: z.number(),
-});
-
-const anyRunner = {
-  allowedPrograms: z.record(z.string(), z.string()),
-  environment: z.record(z.string(), z.string()),
-  secrets: z.exactOptional(z.array(secret)),
-  lockfile: z.string().nullable(),
-};
-
-const confinedRunner = {
-  ...anyRunner,
-  mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
-  devices: z.exactOptional(z.array(z.string())),
-  limits: z.object({
-    memoryBytes: z.number().nullable(),
-    processes: z.number().nullable(),
-    cpuMillis: z.number().nullable(),
-  }),
-  network: z
-    .object({
-      name: z.string(),
-      hosts: z.array(z.object({ host: z.string(), port: z.int() })),
-      connections: z.int(),
-      maxBytes: z.number(),
-    })
-    .nullable(),
-};
-
-const runner = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('host-native'), ...anyRunner }),
-  z.object({ kind: z.literal('bubblewrap'), ...confinedRunner }),
-  z.object({ kind: z.literal('container'), image: z.string(), ...confinedRunner }),
-  z.object({
-    kind: z.literal('dockerfile'),
-    ...anyRunner,
-    registries: z.array(z.string()),
-    limits: confinedRunner.limits.omit({ processes: true }),
-    network: z.union([z.literal('host'), confinedRunner.network]),
-  }),
-]);
-
-const anyHealth = { path: z.string().nullable(), freshnessMs: z.number() };
-const health = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('idunn'), ...anyHealth, readsBeforeGrant: z.exactOptional(z.literal(true)) }),
-  z.object({
-    kind: z.literal('attended'),
-    ...anyHealth,
-    probe: z.discriminatedUnion('kind', [
-      z.object({
-        kind: z.literal('http'),
-        method: z.enum(['GET', 'HEAD', 'POST']),
-        path: z.string(),
-        statuses: z.array(z.int()),
-        body: z.string().nullable(),
-        headers: z.exactOptional(z.record(z.string(), z.string())),
-      }),
-      z.object({ kind: z.literal('tcp') }),
-      z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
-    ]),
-    intervalMs: z.number(),
-    timeoutMs: z.number(),
-    successes: z.int(),
-    failures: z.int(),
-  }),
-]);
 
 /** The whole plan, as `idunn plan --json` prints it. Content-addressed by its RFC 8785 form. */
 export const plan = z.object({
@@ -223,16 +27,7 @@ export const plan = z.object({
     recipeBlob: z.string(),
     recipeDigest: digest,
     /** Submodules, a submodule before those inside it. */
-    gitlinks: z.array(
-      z.object({
-        path: z.string(),
-        origin: z.string(),
-        ref: z.string(),
-        objectFormat: z.enum(['sha1', 'sha256']),
-        commit: z.string(),
-        tree: z.string(),
-      }),
-    ),
+    gitlinks: z.array(gitlink),
     lfsPointers: z.enum(['refuse', 'keep']),
     outsideLinks: z.literal('omit').optional(),
     /** By whose word the commit was selected; `null` unless `selection` is `signed-authorization`. */
@@ -256,60 +51,16 @@ export const plan = z.object({
   bindingDigest: digest,
   inputs: z.array(z.object({ id: z.string(), url: z.string(), sha256: digest, maxBytes: z.number() })),
   runners: z.record(z.string(), runner),
-  steps: z.array(
-    z.object({
-      id: z.string(),
-      stage: z.enum(['build', 'test']),
-      profile: z.string(),
-      argv: z.array(z.string()).min(1),
-      cwd: z.string(),
-      timeoutMs: z.number(),
-      outputLimitBytes: z.number(),
-      /** It sees only its inputs, and its outputs are reused while those stay the same. */
-      cache: z.exactOptional(
-        z.object({ inputs: z.array(z.string()), outputs: z.array(z.string()), limitBytes: z.number() }),
-      ),
-      /** The step builds this Dockerfile. */
-      dockerfile: z.exactOptional(
-        z.object({
-          file: z.string(),
-          context: z.string(),
-          stage: z.exactOptional(z.string()),
-          args: z.record(z.string(), z.string()),
-          archive: z.string(),
-        }),
-      ),
-    }),
-  ),
-  artifacts: z.array(
-    z.object({
-      id: z.string(),
-      path: z.string(),
-      kind: z.enum(['file', 'directory']),
-      /** A pinned input that is sealed: the interpreter. */
-      from: z.literal('input').optional(),
-    }),
-  ),
+  steps: z.array(step),
+  artifacts: z.array(artifact),
   launch,
   health,
   /** `null`: a process that hangs is an incident and is left alone. */
   continuity: z.object({ failedAfterMs: z.number().nullable() }),
   /** Whose second freeze holds this deployment too. */
-  steward: z.object({ user: z.string(), store: z.string() }).nullable(),
+  steward: steward.nullable(),
   tenant: z.exactOptional(z.string()),
-  state: z
-    .object({
-      stateId: z.string(),
-      schema: z.string(),
-      accepts: z.array(z.string()),
-      root: z.string(),
-      stores: z.array(z.object({ id: z.string(), kind: z.enum(['sqlite', 'files', 'postgres']), path: z.string() })),
-      /** The group of the state's files, where the binding declares one. */
-      group: z.exactOptional(namedGroup),
-      lease: z.enum(['rows', 'file']),
-      fence: z.enum(['epoch-raised', 'tree-empty']),
-    })
-    .nullable(),
+  state: state.nullable(),
   /** How the build takes over a state of another schema. `kind: none`: the binding permits no way. */
   transition: z.exactOptional(
     z.object({
@@ -329,46 +80,10 @@ export const plan = z.object({
     }),
   ),
   /** Only of a gated start: the trial on a copy of the state before the fence. */
-  rehearsal: z
-    .object({ timeoutMs: z.number(), copyLimitBytes: z.number(), network: z.exactOptional(z.literal(true)) })
-    .nullable(),
-  route: z
-    .object({
-      name: z.string(),
-      listen: listenAddress,
-      protocol: z.enum(['http', 'tcp']),
-      names: z.array(z.string()),
-      tls: z
-        .object({
-          certificates: z.array(z.object({ certificate: z.string(), key: z.string() })),
-          acme: z.literal(true).optional(),
-          http2: z.boolean().optional(),
-        })
-        .nullable(),
-      redirect: listenAddress.nullable(),
-      proxyProtocol: z.boolean(),
-      idleMs: z.number(),
-      holdMs: z.number(),
-      holdRequests: z.number(),
-      holdBytes: z.number(),
-      prefixes: z.array(z.string()).optional(),
-      stripPrefix: z.literal(true).optional(),
-      sticky: z.string().optional(),
-      inRegion: z.literal(true).optional(),
-      proxy: z.exactOptional(proxy),
-      firewall: z.exactOptional(z.literal(true)),
-      trustedProxies: z.array(z.string()).optional(),
-      serviceProtocol: z.literal('h2c').optional(),
-      limits: z
-        .object({ bodyBytes: z.number(), firstByteMs: z.number(), connections: z.number() })
-        .partial()
-        .optional(),
-    })
-    .nullable(),
-  capabilities: z.array(z.object({ name: z.string(), schema: z.string(), compatible: z.array(z.string()) })),
-  contracts: z.exactOptional(
-    z.array(z.object({ id: z.string(), kind: z.string(), artifact: z.string(), path: z.string() })),
-  ),
+  rehearsal: rehearsal.nullable(),
+  route: route.nullable(),
+  capabilities: z.array(capability),
+  contracts: z.exactOptional(z.array(contract)),
   errorPages: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),
   graph: z.exactOptional(graphContract),
   rollout,
@@ -412,9 +127,7 @@ export const plan = z.object({
   /** How many replicas the binding asks for; left out: one. */
   replicas: z.exactOptional(z.int()),
   /** The service takes part in a region. `filesEveryMs: null`: its files are copied continuously. */
-  region: z.exactOptional(
-    z.object({ warmCopies: z.int(), group: z.string().nullable(), filesEveryMs: z.number().nullable() }),
-  ),
+  region: z.exactOptional(region),
   /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
   waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
   /** The next times of each job and of the backups. Only a preview has it, and only with a schedule. */
@@ -469,16 +182,7 @@ export const staticPlan = plan
   .omit({ waits: true, upcoming: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
-    site: z.object({
-      artifact: z.string(),
-      releaseRoot: z.string(),
-      currentLink: z.string(),
-      carry: z.object({ source: z.string(), destination: z.string() }).nullable(),
-      fallback: z.string().nullable(),
-      keepAssetsMs: z.number(),
-      dotfiles: z.array(z.string()).optional(),
-      headers: z.array(z.object({ path: z.string(), values: z.record(z.string(), z.string()) })).optional(),
-    }),
+    site,
   });
 
 export type StaticPlanAnswer = z.infer<typeof staticPlan>;

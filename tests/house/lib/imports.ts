@@ -14,7 +14,7 @@ export const ROOMS: Readonly<
 > = {
   kernel: { may: [] },
   schemas: { may: ['kernel'] },
-  release: { may: ['kernel'] },
+  release: { may: ['kernel', 'schemas'] },
   readiness: { may: ['kernel'] },
   authority: { may: ['kernel', 'release', 'readiness'] },
   region: { may: ['kernel', 'release', 'authority'] },

@@ -4,8 +4,7 @@ import { type Digest, digestJson, type Json, type Outcome, ok, refusal, refused 
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import type { Workbench, WorkbenchStage, WorkbenchTool } from '../contracts/workbench.ts';
-import type { CompiledFile } from '../model/contract.ts';
-import type { LaunchContract } from '../model/plan.ts';
+import type { CompiledFile, LaunchContract } from '../model/plan.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import { regularFile } from '../seal/artifact.ts';
 import { createLanes, orDiskRefusal } from '../service/work.ts';

@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import type { PlannedContract } from '../model/contract.ts';
-import type { Plan } from '../model/plan.ts';
+import type { Plan, PlannedContract } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { regularFile } from '../seal/artifact.ts';
 

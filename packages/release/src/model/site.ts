@@ -1,3 +1,4 @@
+import type { SiteContract } from '@idunn/schemas/plan-types';
 import type { Plan } from './plan.ts';
 
 /** What only a target with a process has. */
@@ -27,28 +28,3 @@ export interface StaticPlan extends Omit<Plan, OfProcess | 'schema'> {
 export type AnyPlan = Plan | StaticPlan;
 
 export const isStaticPlan = (plan: AnyPlan): plan is StaticPlan => plan.schema === 'idunn.static-plan/v1';
-
-export interface SiteContract {
-  /** The id of the `directory` artifact that is served. */
-  readonly artifact: string;
-  /** Holds one directory for each transaction that brought a release. */
-  readonly releaseRoot: string;
-  /** The symbolic link that names the directory which is served. */
-  readonly currentLink: string;
-  /** The operator's file that each flip copies beside the artifact; `destination` is a single name. */
-  readonly carry: { readonly source: string; readonly destination: string } | null;
-  /** The page that answers a navigation to a path without a file, relative to the artifact; `null`: 404. */
-  readonly fallback: string | null;
-  /** How long after a flip the hashed assets of the releases before it are still found. */
-  readonly keepAssetsMs: number;
-  /** Names with a dot in front that are served. */
-  readonly dotfiles?: readonly string[];
-  /** Where several set one header of a file, the last wins. */
-  readonly headers?: readonly SiteHeaders[];
-}
-
-/** Response headers for the files that `path` matches. It begins with a slash, and may hold `*`. */
-export interface SiteHeaders {
-  readonly path: string;
-  readonly values: Readonly<Record<string, string>>;
-}

@@ -1,5 +1,5 @@
 import type { Digest, Envelope } from '@idunn/kernel';
-import type { SecretGrant } from './secret.ts';
+import type { Gitlink, SecretGrant } from '@idunn/schemas/plan-types';
 
 /** What git plumbing proved about the selected source. Object ids are git's own, in the repository's object format. */
 export interface SourceFacts {
@@ -30,18 +30,6 @@ export interface SourceFacts {
 }
 
 export type ObjectFormat = 'sha1' | 'sha256';
-
-/** A submodule, at exactly the commit that the tree records, from the origin that the binding admits for its path. */
-export interface Gitlink {
-  /** Relative to the whole tree, whatever submodules lie between. */
-  readonly path: string;
-  readonly origin: string;
-  /** The ref of that origin that was proven to contain the commit. */
-  readonly ref: string;
-  readonly objectFormat: ObjectFormat;
-  readonly commit: string;
-  readonly tree: string;
-}
 
 /** A release authorization as a plan keeps it: whole, so that it can be verified for as long as the plan is kept. */
 export interface FrozenAuthorization {

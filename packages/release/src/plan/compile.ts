@@ -5,6 +5,7 @@ import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { PackageContract } from '../model/package.ts';
+import type { SecretGrant } from '../model/plan.ts';
 import {
   type ArtifactSpec,
   type PhaseDeadlines,
@@ -16,7 +17,6 @@ import {
   type Steward,
   startKindOf,
 } from '../model/plan.ts';
-import type { SecretGrant } from '../model/secret.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';

@@ -3,8 +3,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import type { PlannedDependency } from '../model/graph.ts';
-import type { LaunchPart, LaunchValue, Plan } from '../model/plan.ts';
-import type { SecretGrant } from '../model/secret.ts';
+import type { LaunchPart, LaunchValue, Plan, SecretGrant } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 
 export interface Documents {

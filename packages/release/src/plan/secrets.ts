@@ -1,7 +1,7 @@
 import { digestJson } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
-import type { SecretGrant } from '../model/secret.ts';
+import type { SecretGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;

@@ -3,7 +3,7 @@ import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { SiteContract } from '../model/site.ts';
+import type { SiteContract } from '../model/plan.ts';
 
 type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
 

@@ -4,7 +4,7 @@ import { isStaticBinding } from '../binding/static.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { SiteContract } from '../model/site.ts';
+import type { SiteContract } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { sitePlaces } from './site-places.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Binding } from '../binding/schema.ts';
-import type { ProxyContract } from '../model/drivers.ts';
+import type { ProxyContract } from '../model/plan.ts';
 
 export type BoundRoute = NonNullable<Binding['route']>;
 

@@ -1,6 +1,6 @@
 import { inherited } from '../binding/access.ts';
 import type { Binding } from '../binding/schema.ts';
-import type { SecretGrant } from '../model/secret.ts';
+import type { SecretGrant } from '../model/plan.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import { compileSecrets } from '../plan/secrets.ts';
 import { hostKeyOf } from './origin.ts';

@@ -1,7 +1,7 @@
 import { digestJson } from '@idunn/kernel';
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
-import type { ContainerContract } from '../../model/drivers.ts';
+import type { ContainerContract } from '../../model/plan.ts';
 import { dockerfileOf } from '../../recipe/schema.ts';
 import type { ManagerPlanning } from './planning.ts';
 

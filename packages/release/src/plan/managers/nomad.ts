@@ -1,6 +1,6 @@
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
-import type { NomadContract } from '../../model/drivers.ts';
+import type { NomadContract } from '../../model/plan.ts';
 import type { ManagerPlanning } from './planning.ts';
 
 export const nomadPlanning: ManagerPlanning<NomadContract> = {

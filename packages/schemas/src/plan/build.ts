@@ -1,0 +1,113 @@
+import { z } from 'zod';
+import { secret } from './secret.ts';
+
+export const gitlink = z.object({
+  /** Relative to the whole tree, whatever submodules lie between. */
+  path: z.string(),
+  origin: z.string(),
+  /** The ref of that origin that was proven to contain the commit. */
+  ref: z.string(),
+  objectFormat: z.enum(['sha1', 'sha256']),
+  commit: z.string(),
+  tree: z.string(),
+});
+
+const anyRunner = {
+  /** Program name as the recipe's argv[0] writes it, to an absolute path of the host, or in the image. */
+  allowedPrograms: z.record(z.string(), z.string()),
+  /** Environment for every step of the profile; nothing else is inherited. */
+  environment: z.record(z.string(), z.string()),
+  /** The secrets that every step gets as variables. */
+  secrets: z.exactOptional(z.array(secret)),
+  /** The file of the source tree that pins what the steps fetch; its digest is in the provenance. */
+  lockfile: z.string().nullable(),
+};
+
+export const stepLimits = z.object({
+  memoryBytes: z.number().nullable(),
+  processes: z.number().nullable(),
+  /** Thousandths of one core. */
+  cpuMillis: z.number().nullable(),
+});
+
+export const networkProfile = z.object({
+  name: z.string(),
+  hosts: z.array(z.object({ host: z.string(), port: z.int() })),
+  /** At once. */
+  connections: z.int(),
+  /** In both directions together, for each step. */
+  maxBytes: z.number(),
+});
+
+const confinedRunner = {
+  ...anyRunner,
+  /** Host directories and files that are shown, read-only. */
+  mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
+  /** Character devices of the host that are passed on. */
+  devices: z.exactOptional(z.array(z.string())),
+  limits: stepLimits,
+  /** `null`: no network at all. */
+  network: networkProfile.nullable(),
+};
+
+export const runner = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('host-native'), ...anyRunner }),
+  z.object({ kind: z.literal('bubblewrap'), ...confinedRunner }),
+  z.object({
+    kind: z.literal('container'),
+    /** `NAME@sha256:…`, or the id `sha256:…` of an image that the engine has. */
+    image: z.string(),
+    ...confinedRunner,
+  }),
+  z.object({
+    kind: z.literal('dockerfile'),
+    ...anyRunner,
+    /** Where its images may come from: each a registry, or a path in one. */
+    registries: z.array(z.string()),
+    /** For each command of the build. */
+    limits: confinedRunner.limits.omit({ processes: true }),
+    /** `host`: all that the machine reaches. `null`: no network at all. */
+    network: z.union([z.literal('host'), confinedRunner.network]),
+  }),
+]);
+
+export const stepCaching = z.object({
+  inputs: z.array(z.string()),
+  outputs: z.array(z.string()),
+  /** For all results that are kept of the target. */
+  limitBytes: z.number(),
+});
+
+export const dockerfileBuild = z.object({
+  file: z.string(),
+  context: z.string(),
+  /** Absent: the last one. */
+  stage: z.exactOptional(z.string()),
+  args: z.record(z.string(), z.string()),
+  /** Where the image is saved. */
+  archive: z.string(),
+});
+
+export const step = z.object({
+  id: z.string(),
+  stage: z.enum(['build', 'test']),
+  profile: z.string(),
+  argv: z.array(z.string()).min(1),
+  /** Relative to the staged tree. */
+  cwd: z.string(),
+  timeoutMs: z.number(),
+  outputLimitBytes: z.number(),
+  /** Absent: it runs in every build. */
+  cache: z.exactOptional(stepCaching),
+  /** Present: the step builds this, and `argv` only describes it. */
+  dockerfile: z.exactOptional(dockerfileBuild),
+});
+
+export const artifact = z.object({
+  id: z.string(),
+  /** Relative to the staged tree, after the steps ran; for an input, its id. */
+  path: z.string(),
+  kind: z.enum(['file', 'directory']),
+  /** Present: a pinned input that is sealed as an executable file. */
+  from: z.literal('input').optional(),
+});

@@ -1,0 +1,47 @@
+import { z } from 'zod';
+
+export const systemd = z.object({
+  driver: z.literal('systemd'),
+  /** What the names of its units begin with; `null`: `idunn-` and the fleet's id. */
+  namespace: z.string().nullable(),
+  /** The binding names no user, so systemd allocates one. */
+  dynamicUser: z.boolean(),
+  /** The protections that are off. */
+  relaxed: z.array(z.string()),
+  mounts: z.array(z.object({ source: z.string(), destination: z.string(), writable: z.boolean() })),
+  devices: z.array(z.string()),
+});
+
+export const container = z.object({
+  driver: z.literal('container'),
+  /** `host`, `none`, or one of the engine's networks. */
+  network: z.string(),
+  mounts: z.array(
+    z.object({
+      source: z.string(),
+      destination: z.string(),
+      /** The program may write to the image's directories; that ends with the container. Absent: they are read-only. */
+      writable: z.boolean(),
+    }),
+  ),
+  devices: z.array(z.string()),
+  /** Directories of the image that are writable, empty and in memory. */
+  scratch: z.array(z.string()),
+  /** Directories of the state, by their name in its root, that the image expects at a path of its own. */
+  stores: z.array(z.object({ path: z.string(), mount: z.string() })),
+  /** The program's fixed port in its own network; a relay leads there from the endpoint's socket. */
+  port: z.exactOptional(z.int()),
+  writable: z.exactOptional(z.literal(true)),
+});
+
+export const nomad = z.object({ driver: z.literal('nomad') });
+
+/** Who starts a program in the daemon's place. */
+export const manager = z.discriminatedUnion('driver', [systemd, container, nomad]);
+
+export const haproxy = z.object({ driver: z.literal('haproxy') });
+
+export const nginx = z.object({ driver: z.enum(['nginx', 'nginx-stream']) });
+
+/** Who carries a route in the router's place. */
+export const proxy = z.discriminatedUnion('driver', [haproxy, nginx]);

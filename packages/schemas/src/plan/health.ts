@@ -1,0 +1,44 @@
+import { z } from 'zod';
+import { launchValue } from './launch.ts';
+
+const anyHealth = {
+  /** Path answered with 2xx while healthy, used to see the route serve; `null` without an HTTP route. */
+  path: z.string().nullable(),
+  /** A presence older than this is stale, in milliseconds of the monotonic clock. */
+  freshnessMs: z.number(),
+};
+
+export const health = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('idunn'),
+    ...anyHealth,
+    /** While it warms, it answers `GET` and `HEAD` from the live state, and rejects what needs the lease. */
+    readsBeforeGrant: z.exactOptional(z.literal(true)),
+  }),
+  z.object({
+    kind: z.literal('attended'),
+    ...anyHealth,
+    probe: z.discriminatedUnion('kind', [
+      z.object({
+        kind: z.literal('http'),
+        method: z.enum(['GET', 'HEAD', 'POST']),
+        path: z.string(),
+        /** Statuses that are good; never empty. */
+        statuses: z.array(z.int()),
+        /** Text that a good body contains; `null`: any body will do. */
+        body: z.string().nullable(),
+        /** What a request through the route would say beside: its host, and that it came by TLS. Absent: nothing. */
+        headers: z.exactOptional(z.record(z.string(), z.string())),
+      }),
+      z.object({ kind: z.literal('tcp') }),
+      z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
+    ]),
+    /** From the end of one probe to the begin of the next. */
+    intervalMs: z.number(),
+    timeoutMs: z.number(),
+    /** Good readings in a row that make it `active`; at least 1. */
+    successes: z.int(),
+    /** Bad readings in a row that make it `degraded`; one bad reading alone is no verdict (F11). */
+    failures: z.int(),
+  }),
+]);

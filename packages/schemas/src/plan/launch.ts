@@ -1,0 +1,121 @@
+import { z } from 'zod';
+import { digest } from '../common.ts';
+import { manager } from './drivers.ts';
+import { secret } from './secret.ts';
+
+export const limits = z.object({
+  memoryBytes: z.number().nullable(),
+  processes: z.number().nullable(),
+  openFiles: z.number().nullable(),
+  /** Thousandths of one core; absent: no limit. */
+  cpuMillis: z.exactOptional(z.number()),
+  logBytes: z.number(),
+  logFiles: z.number(),
+});
+
+export const namedGroup = z.object({ name: z.string(), gid: z.int() });
+
+const launchPart = z.union([z.object({ literal: z.string() }), z.object({ slot: z.string() })]);
+
+export const launchValue = z.union([launchPart, z.object({ parts: z.array(launchPart) })]);
+
+const packaged = z.object({ artifact: z.string(), path: z.string() });
+
+const interpreted = {
+  kind: z.literal('interpreter'),
+  digest,
+  entry: packaged,
+  args: z.exactOptional(z.array(launchValue)),
+  module: z.exactOptional(z.string()),
+};
+
+export const program = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('artifact'), ...packaged.shape }),
+  z.object({
+    kind: z.literal('image'),
+    image: z.union([z.string(), z.object({ artifact: z.string() })]),
+    entrypoint: z.exactOptional(z.array(z.string())),
+  }),
+  z.discriminatedUnion('origin', [
+    z.object({ ...interpreted, origin: z.literal('host'), path: z.string() }),
+    z.object({ ...interpreted, origin: z.literal('input'), artifact: z.string() }),
+  ]),
+]);
+
+export const writablePaths = z.object({
+  artifact: z.string(),
+  /** Directories that begin with what the release holds there, and end with the activation. */
+  scratch: z.array(z.string()),
+  /** Where stores appear; `store` is the id of one of the state's stores. */
+  mounts: z.array(z.object({ path: z.string(), store: z.string() })),
+});
+
+export const compiledFile = z.object({
+  artifact: z.string(),
+  path: z.string(),
+  /** The interpreter's words, with `{input}` and `{output}`. */
+  args: z.array(z.string()),
+  timeoutMs: z.number(),
+});
+
+export const launch = z.object({
+  program,
+  /** What a start script turns into by `exec`. */
+  becomes: z.exactOptional(program),
+  args: z.array(launchValue),
+  cwd: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),
+  environment: z.record(z.string(), launchValue),
+  /** Names and sources of secrets; never a value (F30). */
+  secrets: z.array(secret),
+  endpoint: z
+    .object({
+      protocol: z.enum(['http', 'tcp']),
+      host: z.string(),
+      fromPort: z.int(),
+      toPort: z.int(),
+      socket: z.literal(true).optional(),
+    })
+    .nullable(),
+  limits,
+  /** Whom the program runs as; the second user takes turns with the first. Left out: the daemon's own user. */
+  identity: z.exactOptional(
+    z.object({
+      users: z
+        .array(z.object({ name: z.string(), uid: z.int() }))
+        .min(1)
+        .max(2),
+      group: namedGroup,
+    }),
+  ),
+  manager: z.exactOptional(manager),
+  /** Scratch paths and mounted stores in the service's artifact. Left out: it is read-only. */
+  writable: z.exactOptional(writablePaths),
+  singleProcess: z.boolean(),
+  compiled: z.exactOptional(z.array(compiledFile)),
+  jobs: z.exactOptional(
+    z.array(
+      z.object({
+        id: z.string(),
+        program,
+        args: z.array(launchValue),
+        schedule: z.object({ cron: z.string(), timeZone: z.string() }),
+        overlap: z.enum(['skip', 'queue', 'replace']),
+        timeoutMs: z.number(),
+      }),
+    ),
+  ),
+  /** Further processes beside the main one. */
+  companions: z.exactOptional(
+    z.array(
+      z.object({
+        name: z.string(),
+        program,
+        becomes: z.exactOptional(program),
+        args: z.array(launchValue),
+        settleMs: z.number(),
+        rehearsed: z.boolean(),
+        onExit: z.enum(['restart-process', 'restart-target']),
+      }),
+    ),
+  ),
+});

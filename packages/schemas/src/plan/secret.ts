@@ -1,0 +1,34 @@
+import { z } from 'zod';
+
+const anySecret = {
+  name: z.string(),
+  /** The environment variables that get its value. */
+  variables: z.exactOptional(z.array(z.string())),
+  /** The text around the value, for a variable that holds more, such as a URL. Absent: none does. */
+  around: z.exactOptional(z.record(z.string(), z.object({ before: z.string(), after: z.string() }))),
+  /** The service of a region with which the value of a file or a command travels. */
+  carriedFor: z.exactOptional(z.string()),
+};
+
+export const fileSecret = z.object({ ...anySecret, file: z.string() });
+
+export const storedSecret = z.object({
+  ...anySecret,
+  /** The target that `idunn secret set` stored it for. */
+  storedFor: z.string(),
+  /** Its name there, if that target is a provider. */
+  storedAs: z.exactOptional(z.string()),
+});
+
+export const secret = z.union([
+  fileSecret,
+  storedSecret,
+  z.object({
+    ...anySecret,
+    command: z.array(z.string()),
+    environment: z.record(z.string(), z.string()),
+    /** What the command itself needs, such as the token of a vault. */
+    secrets: z.array(z.union([fileSecret, storedSecret])),
+    timeoutMs: z.number(),
+  }),
+]);
