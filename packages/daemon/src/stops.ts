@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { makeStopDirectory, readStop, type StopRecord, stopFile, WHOLE_FLEET, writeStop } from '@idunn/authority';
 import type { StopChangeAnswer, StopRequest } from '@idunn/client';
-import { type Clock, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Clock, type Ids, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 
 export type ChangeStop = (request: StopRequest, by: string) => Promise<Outcome<StopChangeAnswer>>;
 
@@ -37,10 +37,6 @@ export function stopChanger({ state: directory, uid, clock, ids }: StopPlace): C
     return written.ok ? answer(written.value) : written;
   };
   // Serialize the requests, so that the second of two reads what the first wrote.
-  let last: Promise<unknown> = Promise.resolve();
-  return (request, by) => {
-    const result = last.then(() => change(request, by));
-    last = result.catch(() => undefined);
-    return result;
-  };
+  const turns = new Turns();
+  return (request, by) => turns.take('stops', () => change(request, by));
 }

@@ -130,7 +130,9 @@ export {
 
 // Aliases for the names that were released.
 
+export { Loop } from './loop.ts';
 export { isPrivateAddress } from './private-address.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
+export { Turns } from './turns.ts';
 export { pause, unless, within } from './waiting.ts';

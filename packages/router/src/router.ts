@@ -1,9 +1,8 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
 import type { HoldOptions, RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
-import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers, Turns } from '@idunn/kernel';
 import { AccessLog } from './access/access-log.ts';
-import { Lanes } from './lanes.ts';
 import { LIMITS } from './limits.ts';
 import type { Log } from './log.ts';
 import { placesOf } from './model/place.ts';
@@ -56,7 +55,7 @@ export class Router {
   readonly #routes = new Map<string, LiveRoute>();
   /** Removed routes towards whose members something is still open. */
   readonly #leaving = new Set<LiveRoute>();
-  readonly #lanes = new Lanes();
+  readonly #turns = new Turns();
   readonly #subscribers = new Set<(event: RouteEvent | StampHeard) => void>();
   #generationFloor = 0;
   #keeper: StatePersister | null = null;
@@ -77,7 +76,7 @@ export class Router {
     this.membership = new Membership(options.stateFile, {
       ...surroundings,
       places: this.#places,
-      lanes: this.#lanes,
+      turns: this.#turns,
       own: this.#routes,
       newRoute: (name, target) => this.#newRoute(name, target),
       emit: (heard) => this.#emit(heard),
@@ -417,7 +416,7 @@ export class Router {
 
   /** The region's routes follow this machine's own. */
   #inLane<T>(name: string, change: () => Promise<T>): Promise<T> {
-    return this.#lanes.enter(name, () => {
+    return this.#turns.take(name, () => {
       const before = this.#routes.get(name);
       return change().finally(() => {
         const route = this.#routes.get(name) ?? before;

@@ -1,36 +1,26 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type EngineApi, type EngineEvent, targetOf, watchDirectories } from '@idunn/authority';
+import { type EngineApi, type EngineEvent, targetOf } from '@idunn/authority';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { listRecords, readRecord } from '../records.ts';
-
-/** Files that change together are looked at together. */
-const SETTLE_MS = 200;
-/** Repair only: what no watch told of is found by then. */
-const SWEEP_MS = 60_000;
+import { type DirectoryWatch, directoryWatch } from './directory-watch.ts';
 
 /** Opens an incident for each recorded target whose binding file is gone. Its processes are not touched. */
 export class BindingWatch {
   readonly #context: DaemonContext;
   readonly #engine: Pick<EngineApi, 'reportBinding'>;
   readonly #directory: string;
-  readonly #watching: ReturnType<typeof watchDirectories>;
+  readonly #watch: DirectoryWatch;
   /** Every target that has or had a record; `null` until they are read. */
   #targets: Set<string> | null = null;
   #missing: ReadonlySet<string> = new Set();
-  #looking: Promise<void> = Promise.resolve();
-  #cancelTimer: (() => void) | null = null;
-  #stopped = false;
 
   constructor(context: DaemonContext, engine: Pick<EngineApi, 'reportBinding'>) {
     this.#context = context;
     this.#engine = engine;
     this.#directory = join(context.fleet.directory, 'bindings');
     const directories = [context.fleet.directory, this.#directory];
-    this.#watching = watchDirectories(
-      () => directories,
-      () => this.#lookIn(SETTLE_MS),
-    );
+    this.#watch = directoryWatch(context, { part: 'bindings', directories }, () => this.#check());
   }
 
   /** Bindings that are gone, by target. */
@@ -39,35 +29,20 @@ export class BindingWatch {
   }
 
   start(): void {
-    this.#lookIn(0);
+    this.#watch.checkNow();
   }
 
   hear(event: EngineEvent): void {
     if (event.event === 'queued') this.#targets?.add(event.target);
-    if (event.event === 'outcome' && this.#missing.has(event.target)) this.#lookIn(0);
+    if (event.event === 'outcome' && this.#missing.has(event.target)) this.#watch.checkNow();
   }
 
-  async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#cancelTimer?.();
-    this.#watching.close();
-    await this.#looking;
+  stop(): Promise<void> {
+    return this.#watch.stop();
   }
 
-  #lookIn(delayMs: number): void {
-    this.#cancelTimer?.();
-    if (this.#stopped) return;
-    this.#cancelTimer = this.#context.machine.timers.after(delayMs, () => {
-      this.#lookIn(SWEEP_MS);
-      this.#looking = this.#looking
-        .then(() => this.#look())
-        .catch((fault: unknown) => this.#context.log.warn({ part: 'bindings' }, String(fault)));
-    });
-  }
-
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { store, fleet } = this.#context;
-    await this.#watching.refresh();
     this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => targetOf(target)));
     // Reading every binding is costly, so it is done only for a target that has no file of its name.
     const files = new Set(await readdir(this.#directory).catch(() => []));

@@ -1,34 +1,24 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type PolicyPort, watchDirectories } from '@idunn/authority';
+import { type PolicyPort } from '@idunn/authority';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { type NamedPolicy, readPolicy } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-
-/** Files that change together are looked at together. */
-const SETTLE_MS = 200;
-/** Repair only: what no watch told of, such as the change of a linked file, is found by then. */
-const SWEEP_MS = 60_000;
+import { type DirectoryWatch, directoryWatch } from './directory-watch.ts';
 
 /** The engine's view of `policies/`. A read always looks at the file; the watch only says when to ask again. */
 export class Policies implements PolicyPort {
   readonly #context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>;
-  readonly #watching: ReturnType<typeof watchDirectories>;
+  readonly #watch: DirectoryWatch;
   readonly #listeners = new Set<(targets: readonly string[]) => void>();
   /** For each target that names a policy, what the last look found. */
   #found = new Map<string, string>();
-  #looking: Promise<void> = Promise.resolve();
-  #cancelTimer: (() => void) | null = null;
-  #stopped = false;
 
   constructor(context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>) {
     this.#context = context;
     const directories = ['.', 'policies', 'bindings'].map((name) => join(context.fleet.directory, name));
-    this.#watching = watchDirectories(
-      () => directories,
-      () => this.#lookIn(SETTLE_MS),
-    );
+    this.#watch = directoryWatch(context, { part: 'policies', directories }, () => this.#check());
   }
 
   async read(target: string): Promise<Evidence<NamedPolicy>> {
@@ -46,14 +36,11 @@ export class Policies implements PolicyPort {
   }
 
   start(): void {
-    this.#lookIn(0);
+    this.#watch.checkNow();
   }
 
-  async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#cancelTimer?.();
-    this.#watching.close();
-    await this.#looking;
+  stop(): Promise<void> {
+    return this.#watch.stop();
   }
 
   /** A typing error elsewhere in a binding must not take its policy away (I10). */
@@ -65,20 +52,8 @@ export class Policies implements PolicyPort {
     return namesOne || this.#found.has(target) ? unknown(`${file}:${fault.line}: ${fault.message}.`) : absent;
   }
 
-  #lookIn(delayMs: number): void {
-    this.#cancelTimer?.();
-    if (this.#stopped) return;
-    this.#cancelTimer = this.#context.machine.timers.after(delayMs, () => {
-      this.#lookIn(SWEEP_MS);
-      this.#looking = this.#looking
-        .then(() => this.#look())
-        .catch((fault: unknown) => this.#context.log.warn({ part: 'policies' }, String(fault)));
-    });
-  }
-
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { fleet } = this.#context;
-    await this.#watching.refresh();
     // Reading every binding is costly, so a fleet without policies is spared it.
     if (this.#found.size === 0 && !existsSync(join(fleet.directory, 'policies'))) return;
     const { targets, fleet: now } = await fleet.read();

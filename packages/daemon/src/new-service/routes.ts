@@ -1,4 +1,4 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/parts.ts';
 import { whereElse } from '../api/region-routes.ts';
@@ -22,7 +22,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
     }
     return null;
   }
-  let last: Promise<unknown> = Promise.resolve();
+  const turns = new Turns();
   let waiting = 0;
   /** One at a time: they share an object cache, and the second must see the port and the name that the first took. */
   async function inTurn<T>(work: (deps: DraftDeps) => Promise<Outcome<T>>): Promise<Outcome<T>> {
@@ -32,9 +32,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
       return refused(refusal('queue-full', 'The daemon reads no more repositories now.', { remedy }));
     }
     waiting += 1;
-    const result = last.then(() => work({ ...drafting, isKnown, unproven })).finally(() => (waiting -= 1));
-    last = result.catch(() => undefined);
-    return result;
+    return turns.take('drafts', () => work({ ...drafting, isKnown, unproven })).finally(() => (waiting -= 1));
   }
 
   const serve = serving(server, parts);

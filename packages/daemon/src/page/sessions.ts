@@ -11,6 +11,7 @@ import {
   refusal,
   refused,
   StoreFault,
+  Turns,
 } from '@idunn/kernel';
 import { SESSION_KIND, type SessionRecord } from './record.ts';
 
@@ -54,7 +55,7 @@ export class SessionStore {
   readonly #deps: SessionDeps;
   readonly #onEnd = new Set<(id: string) => void>();
   #held: Promise<Map<string, SessionRecord>> | null = null;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #turns = new Turns();
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
@@ -172,8 +173,6 @@ export class SessionStore {
 
   /** One change at a time: of two browsers with one link, only the first finds it. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => undefined);
-    return done;
+    return this.#turns.take('sessions', work);
   }
 }

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import { chmod, type FileHandle, lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { syncToDisk } from '@idunn/kernel';
 import type { BundleEntry } from './entry.ts';
 
 // Everything that bundles write. Files are opened anew and never through a link.
@@ -28,12 +29,7 @@ export async function writeAll(file: FileHandle, chunk: Uint8Array): Promise<voi
 /** Gives a file that is whole on the disk its name; the name is on the disk too when this returns. */
 export async function publish(draft: string, path: string): Promise<void> {
   await rename(draft, path);
-  const directory = await open(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await syncToDisk(dirname(path));
 }
 
 /** Writes a small file so that it is there whole or not at all. */

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
-import { chmod, copyFile, lstat, mkdir, open, rename, utimes } from 'node:fs/promises';
+import { chmod, copyFile, lstat, mkdir, rename, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { syncToDisk } from '@idunn/kernel';
 import { exists, removeTree } from '../bundle/files.ts';
 import { walk } from '../bundle/walk.ts';
 
@@ -11,16 +12,6 @@ export interface Copied {
   readonly files: number;
   /** Files that went or changed while they were copied. */
   readonly changed: readonly string[];
-}
-
-/** Waits until a file, or a directory's names, would outlast a loss of power. */
-async function onDisk(path: string): Promise<void> {
-  const file = await open(path, constants.O_RDONLY);
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 /**
@@ -39,15 +30,15 @@ export async function copyTree(from: string, to: string, { durable }: { durable:
       continue;
     }
     const stable = await copyStable(join(from, path), join(to, path), size, mtimeMs);
-    if (stable && durable) await onDisk(join(to, path));
+    if (stable && durable) await syncToDisk(join(to, path));
     if (stable) files += 1;
     else changed.push(path);
   }
   for (const [path, mode] of modes.toReversed()) {
-    if (durable) await onDisk(join(to, path));
+    if (durable) await syncToDisk(join(to, path));
     await chmod(join(to, path), mode);
   }
-  if (durable) await onDisk(to);
+  if (durable) await syncToDisk(to);
   return { files, changed };
 }
 
@@ -78,7 +69,7 @@ export async function exchange(incoming: string, place: string, previous: string
     if (replaced) await rename(previous, place);
     throw error;
   }
-  await onDisk(dirname(place));
+  await syncToDisk(dirname(place));
 }
 
 /** Ends an exchange that a crash interrupted: with nothing in the place, what was there before is put back. */

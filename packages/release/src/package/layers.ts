@@ -5,8 +5,9 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
 import { type Outcome, ok } from '@idunn/kernel';
-import { extract, pack } from 'tar-stream';
+import { pack } from 'tar-stream';
 import { isErrno } from '../adapters/files.ts';
+import { tarEntries } from '../adapters/tar.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import { contentOf } from '../prebuilt/decompress.ts';
 import { packageAltered } from './manifest.ts';
@@ -46,14 +47,9 @@ export async function unpackLayer(
 ): Promise<Outcome<void>> {
   const limitBytes = files.reduce((sum, { bytes }) => sum + bytes + ENTRY_BYTES, ENTRY_BYTES);
   if (kind === 'directory') await mkdir(join(root, id), { mode: 0o700 });
-  // Nothing is awaited between here and the loop: an entry that comes before the loop listens is lost.
-  const tar = extract();
-  const reading = pipeline(contentOf(file, 'zstd', limitBytes), tar, { signal });
-  // The loop below hears of a failure too.
-  reading.catch(() => {});
   let count = 0;
   try {
-    for await (const entry of tar) {
+    for await (const entry of tarEntries(contentOf(file, 'zstd', limitBytes), signal)) {
       const { name, type, size } = entry.header;
       const listed = files[count++];
       const isListed = listed !== undefined && name === posix.join(id, listed.path);
@@ -64,15 +60,11 @@ export async function unpackLayer(
       await mkdir(dirname(to), { recursive: true, mode: 0o700 });
       if (listed.link !== undefined) await symlink(listed.link, to);
       else await writeFile(to, entry as AsyncIterable<Buffer>, { flag: 'wx', mode: listed.executable ? 0o700 : 0o600 });
-      entry.resume();
     }
-    await reading;
     if (count < files.length) throw new Error('it ends early');
     return ok(undefined);
   } catch (error) {
     if (!(error instanceof Error) || isErrno(error) || signal.aborted) throw error;
     return packageAltered(`The archive of artifact ${id} cannot be unpacked: ${error.message}.`);
-  } finally {
-    tar.destroy();
   }
 }

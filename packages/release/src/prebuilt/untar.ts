@@ -1,9 +1,9 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { extract, type Header } from 'tar-stream';
+import type { Header } from 'tar-stream';
 import { isErrno } from '../adapters/files.ts';
+import { tarEntries } from '../adapters/tar.ts';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { unsafePath } from '../source/tree-path.ts';
 import { BLOCK_BYTES, tooLarge, Unusable } from './decompress.ts';
@@ -64,21 +64,13 @@ export async function untar(
   };
 
   await mkdir(top, { mode: 0o700 });
-  const tar = extract();
-  const reading = pipeline(whole(content), tar, { signal });
-  // The loop below hears of a failure too.
-  reading.catch(() => {});
   try {
-    for await (const stream of tar) {
+    for await (const stream of tarEntries(whole(content), signal)) {
       await add(stream.header, stream as AsyncIterable<Uint8Array>);
-      stream.resume();
     }
-    await reading;
   } catch (error) {
     if (!(error instanceof Error) || error instanceof Unusable || isErrno(error)) throw error;
     throw new Unusable(`is a damaged tar archive: ${error.message}`);
-  } finally {
-    tar.destroy();
   }
   for (const [path, entry] of made) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
   return made;

@@ -1,20 +1,10 @@
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { isErrno } from '../adapters/files.ts';
 
 /** Runs the work of one key after one another; work of different keys never waits for each other. */
 export function createLanes(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
-  const lanes = new Map<string, Promise<unknown>>();
-  return (key, work) => {
-    const before = lanes.get(key) ?? Promise.resolve();
-    const mine = before.then(work, work);
-    const settled = mine
-      .catch(() => undefined)
-      .finally(() => {
-        if (lanes.get(key) === settled) lanes.delete(key);
-      });
-    lanes.set(key, settled);
-    return mine;
-  };
+  const turns = new Turns();
+  return (key, work) => turns.take(key, work);
 }
 
 /** A disk that refuses a write is an answer at that step (F28); anything else that is thrown is a fault of ours. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Turns } from '@idunn/kernel';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
-import type { Lanes } from '../lanes.ts';
 import { LIMITS } from '../limits.ts';
 import { placesOf } from '../model/place.ts';
 import type { Places } from '../places.ts';
@@ -14,7 +14,7 @@ import { decideWay, type Self, whereaboutsOf } from './table.ts';
 
 export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> {
   readonly places: Places;
-  readonly lanes: Lanes;
+  readonly turns: Turns;
   /** The routes that this machine's own deployments have staged. */
   readonly own: ReadonlyMap<string, LiveRoute>;
   readonly newRoute: (name: string, target: string) => LiveRoute;
@@ -73,9 +73,9 @@ export class RegionRoute {
 
   /** Never fails: what cannot be served is a `problem`, and is tried again. */
   listen(retryMs: number = LIMITS.edgeRetryMs.first): Promise<void> {
-    const { lanes, places, log, timers } = this.#ground;
+    const { turns, places, log, timers } = this.#ground;
     const { route } = this;
-    return lanes.enter(route.name, async () => {
+    return turns.take(route.name, async () => {
       const wanted = this.#wanted;
       if (this.#ended || route !== this.route) return;
       if (this.#refusal === null && isDeepStrictEqual(wanted, this.#contract)) return;
@@ -142,10 +142,10 @@ export class RegionRoute {
   }
 
   #letGo(route: LiveRoute): void {
-    const { lanes, places } = this.#ground;
+    const { turns, places } = this.#ground;
     if (route.edge === null) return;
     route.edge = null;
     places.listeners.turn(placesOf(route.contract));
-    void lanes.enter(route.name, () => Promise.resolve(places.closeUnused(route)));
+    void turns.take(route.name, () => Promise.resolve(places.closeUnused(route)));
   }
 }

@@ -1,4 +1,4 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { Loop, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Trouble } from '@idunn/region';
 import { isEdited, placeBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
@@ -33,25 +33,27 @@ export class PackageKeeper {
   /** The checks in progress, by service. A check that waits for a download delays no other. */
   readonly #looks = new Map<string, Promise<unknown>>();
   #ticks = 0;
-  #ticking: Promise<void> = Promise.resolve();
-  #cancelTimer: (() => void) | null = null;
+  readonly #loop: Loop;
   #stopped = false;
 
   constructor(options: PackagesOptions, inTurn: InTurn) {
     this.key = new KeyWatch(options);
     this.#options = options;
     this.#inTurn = inTurn;
+    this.#loop = new Loop(options.context.machine, async () => {
+      await this.#tick().catch((err: unknown) => options.context.log.error({ part: 'packages', err }, 'a look failed'));
+      return TICK_MS;
+    });
   }
 
   async start(): Promise<void> {
     await this.key.start();
-    this.#tickSoon();
+    this.#loop.within(TICK_MS);
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#cancelTimer?.();
-    await this.#ticking;
+    await this.#loop.end();
   }
 
   troubles = (): readonly Trouble[] => [...this.#troubles.values()];
@@ -75,15 +77,6 @@ export class PackageKeeper {
   async lookAt(service: string): Promise<void> {
     await this.#looks.get(service);
     if (isHome(this.#options, service)) await this.#look(service, null);
-  }
-
-  #tickSoon(): void {
-    if (this.#stopped) return;
-    this.#cancelTimer = this.#options.context.machine.timers.after(TICK_MS, () => {
-      this.#ticking = this.#tick()
-        .catch((err: unknown) => this.#options.context.log.error({ part: 'packages', err }, 'a look failed'))
-        .finally(() => this.#tickSoon());
-    });
   }
 
   async #tick(): Promise<void> {

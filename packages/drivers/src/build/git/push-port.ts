@@ -1,7 +1,6 @@
 import { join } from 'node:path';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { PUSHED_ORIGIN, type SourceRequest } from '@idunn/release';
-import { Turns } from '../../system/turns.ts';
 import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';

@@ -1,10 +1,9 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pause, refusal } from '@idunn/kernel';
+import { pause, refusal, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Copy, Kept } from '@idunn/region';
 import { isThere } from '../../state/sqlite-lease/exchange.ts';
-import { Turns } from '../../system/turns.ts';
 import { KEEP_MS } from '../database-copies/deps.ts';
 import { sentence } from './attempt.ts';
 import { markNoteOf, readMarkNote } from './marks.ts';

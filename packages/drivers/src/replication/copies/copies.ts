@@ -1,6 +1,5 @@
-import { absent, type Code, type Evidence, type Outcome, seen, within } from '@idunn/kernel';
+import { absent, type Code, type Evidence, type Outcome, seen, Turns, within } from '@idunn/kernel';
 import type { Copy, FollowPace } from '@idunn/region';
-import { Turns } from '../../system/turns.ts';
 import { DatabaseCopier } from '../database-copies/driver.ts';
 import { Asides } from './aside.ts';
 import { all, attempt, look, must } from './attempt.ts';

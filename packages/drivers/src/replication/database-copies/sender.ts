@@ -1,6 +1,5 @@
-import { pause, within } from '@idunn/kernel';
+import { pause, Turns, within } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
-import { Turns } from '../../system/turns.ts';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';

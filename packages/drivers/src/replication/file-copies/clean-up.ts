@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { Clock, Timers } from '@idunn/kernel';
+import { Loop } from '@idunn/kernel';
 import {
   type BlobBucket,
   blobsToDelete,
@@ -13,7 +14,6 @@ import {
 } from '@idunn/region';
 import { messageOf } from '../../system/errors.ts';
 import { filesOf, found, readList, stored } from './lists.ts';
-import { Loop } from './loop.ts';
 
 const FIRST_AFTER_MS = 600_000;
 const EVERY_MS = 6 * 3_600_000;

@@ -1,10 +1,10 @@
 import type { Clock, Timers } from '@idunn/kernel';
+import { Loop } from '@idunn/kernel';
 import type { BlobBucket, Following, FollowPace } from '@idunn/region';
 import { messageOf } from '../../system/errors.ts';
 import type { StorePlace } from '../copies/store-copier.ts';
 import type { Digests } from './digests.ts';
 import { Lists } from './lists.ts';
-import { Loop } from './loop.ts';
 import { mirror } from './mirror.ts';
 
 const LOOK_EVERY_MS: Readonly<Record<FollowPace, number>> = { warm: 5_000, close: 250 };

@@ -1,8 +1,8 @@
 import type { Timers } from '@idunn/kernel';
+import { Loop } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import type { Digests } from './digests.ts';
-import { Loop } from './loop.ts';
 import { leftOutOf } from './scan.ts';
 import type { Uploader, UploadPorts } from './uploader.ts';
 import { Watches } from './watches.ts';

@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import type { CompanionPort, CompanionRequest, CompanionRun, Exit, WorkloadEvent } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, refusal, refused, seen, Turns } from '@idunn/kernel';
 import { z } from 'zod';
 import {
   makeDirectory,
@@ -10,7 +10,6 @@ import {
   removeEmpty,
   unlinkIfThere,
 } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import { activationFiles } from './activation-directory.ts';
 

@@ -1,11 +1,10 @@
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { absent, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
+import { absent, type Outcome, ok, refusal, refused, seen, type Timers, Turns, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 import { joinedFiles } from '../process/join/joined-files.ts';
 import { processFiles } from '../process/process-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';

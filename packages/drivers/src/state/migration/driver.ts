@@ -1,7 +1,6 @@
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
-import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import { messageOf } from '../../system/errors.ts';
-import { Turns } from '../../system/turns.ts';
 import { closeState, openState } from '../../system/user/door.ts';
 import { type BackupFile, backupAt } from '../backup/directory.ts';
 import { stateOf } from '../backup/restore.ts';

@@ -1,7 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
-import { type Evidence, type Outcome, ok } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { Turns } from '../turns.ts';
 import { closeState, letRead, openState } from './door.ts';
 import type { RunsAs } from './words.ts';
 

@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import type { RoutePort, Staged } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import type { HaproxySettings } from '@idunn/release';
 import type { RouteRecord, Snapshot } from '@idunn/router';
-import { Turns } from '../../system/turns.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
   type ProxyRoutes,

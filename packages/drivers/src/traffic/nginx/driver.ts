@@ -1,11 +1,10 @@
 import { join } from 'node:path';
 import type { CertificateState, RouteCapabilities, RouteState, Staged } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
 import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
   type ProxyRoutes,

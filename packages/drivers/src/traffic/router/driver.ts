@@ -10,6 +10,7 @@ import {
   refused,
   seen,
   type Timers,
+  Turns,
   unknown,
 } from '@idunn/kernel';
 import {
@@ -27,7 +28,6 @@ import {
 import { hungAt } from '../../system/helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
 import { ControlLink, type HelperAnswer, outcomeOf } from '../../system/helper/link.ts';
-import { Turns } from '../../system/turns.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {

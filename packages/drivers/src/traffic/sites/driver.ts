@@ -1,7 +1,18 @@
 import { readFile, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { SitePort, SiteRelease } from '@idunn/authority';
-import { absent, type Clock, digestBytes, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Clock,
+  digestBytes,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  Turns,
+  unknown,
+} from '@idunn/kernel';
 import {
   artifactDifference,
   type DigestMemo,
@@ -13,7 +24,6 @@ import {
 } from '@idunn/release';
 import { isErrno, messageOf } from '../../system/errors.ts';
 import { removeEmpty } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';
 import { pruneReleases } from './prune.ts';

@@ -1,8 +1,7 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 
 /** A site whose route should serve from its link. */
 export interface RoutedSite {

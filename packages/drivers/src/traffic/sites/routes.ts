@@ -9,10 +9,10 @@ import {
   refused,
   seen,
   type Timers,
+  Turns,
 } from '@idunn/kernel';
 import type { RouteContract, StaticPlan } from '@idunn/release';
 import { messageOf } from '../../system/errors.ts';
-import { Turns } from '../../system/turns.ts';
 import type { FileServer } from './file-server.ts';
 import { isFileServer, OBSERVATION } from './protocol.ts';
 import { type RoutedSite, SiteRouteStore } from './route-store.ts';

@@ -2,9 +2,8 @@ import { fstatSync, lstatSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import { resultCodeOf } from '@idunn/kernel';
+import { resultCodeOf, Turns } from '@idunn/kernel';
 import { openDatabase, pinDirectory, pinFile } from '../../../system/no-follow.ts';
-import { Turns } from '../../../system/turns.ts';
 import type { DatabaseFiles } from './log.ts';
 
 export interface DatabasePlace {

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { type Clock, pause, type Timers, within } from '@idunn/kernel';
-import { Turns } from '../../../system/turns.ts';
+import { type Clock, pause, type Timers, Turns, within } from '@idunn/kernel';
 import { removeNote } from '../../copies/notes.ts';
 import type { StorePosition } from '../../copies/store-copier.ts';
 import { writePiece } from '../piece.ts';

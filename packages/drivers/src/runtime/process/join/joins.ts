@@ -1,10 +1,9 @@
 import { join } from 'node:path';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, seen, Turns, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import { removeGroup } from '../../../system/linux/control-group.ts';
 import { ticksSinceBoot } from '../../../system/linux/proc.ts';
-import { Turns } from '../../../system/turns.ts';
 import type { JoinedProcess, Joining, JoinStart } from '../../supervisor/joining.ts';
 import { findProcess, statusOf } from '../find.ts';
 import { observeProcess } from '../observe.ts';

@@ -1,11 +1,10 @@
 import { join } from 'node:path';
 import type { Exit, StopAnswer } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
 import { populated, whenEmpty } from '../../../system/linux/control-group.ts';
 import { identify, vital } from '../../../system/linux/identity.ts';
-import { Turns } from '../../../system/turns.ts';
 import type { ManagedProcess, ManagedStart } from '../../supervisor/manager.ts';
 import type { FoundProcess } from '../find.ts';
 import type { ProcessFiles } from '../process-files.ts';

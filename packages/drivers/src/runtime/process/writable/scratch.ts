@@ -1,9 +1,9 @@
 import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, readlink, rename, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { DRAFT, isDirectory, makeDirectory } from '../../../system/files.ts';
-import { Turns } from '../../../system/turns.ts';
 import { giveTo } from '../../../system/user/give.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import { directoryName } from '../../activations/activation-directory.ts';

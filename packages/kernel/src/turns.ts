@@ -1,4 +1,4 @@
-/** Runs what is asked under one key one after the other, whether it succeeds or throws. */
+/** Runs the work of one key in order, whether it succeeds or throws. Work of different keys runs concurrently. */
 export class Turns {
   readonly #last = new Map<string, Promise<unknown>>();
 

@@ -1,4 +1,4 @@
-import type { Clock, Timers } from '@idunn/kernel';
+import type { Clock, Timers } from './clock.ts';
 
 /** Runs a step repeatedly, never concurrently. A step returns the delay before the next one, and must not throw. */
 export class Loop {
