@@ -16,7 +16,7 @@ export const ROOMS: Readonly<
   schemas: { may: ['kernel'] },
   release: { may: ['kernel', 'schemas'] },
   readiness: { may: ['kernel'] },
-  authority: { may: ['kernel', 'release', 'readiness'] },
+  authority: { may: ['kernel', 'schemas', 'release', 'readiness'] },
   region: { may: ['kernel', 'release', 'authority'] },
   ladder: { may: ['kernel'] },
   workload: { may: [] },

@@ -1,9 +1,8 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { IncarnationKey } from '@idunn/readiness';
 import type { PlannedDependency, StateContract } from '@idunn/release';
+import type { OperationReceiptAnswer, TransactionAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
-import type { MigrationView } from '../records/migration.ts';
+import type { BackPhase, Phase, SitePhase } from '../model/phase.ts';
 import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
 import type { ExpectedPause } from '../records/transaction.ts';
@@ -12,8 +11,8 @@ import type { BatchesApi } from './batches/batches-api.ts';
 import type { ReleasesApi } from './life/releases-api.ts';
 import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
 import type { RolloutsApi } from './rollout/rollouts-api.ts';
-import type { FlipView } from './site/site-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
+import type { View } from './views/view.ts';
 
 export type * from './target-api.ts';
 export type { Preconditions, Requester };
@@ -52,27 +51,15 @@ export type Withdrawal = Requester & {
   readonly expect?: Preconditions;
 };
 
-/** The durable answer to a command. */
-export interface OperationReceipt {
-  readonly operationId: string;
-  readonly target: string;
-  readonly kind: Command['kind'] | Withdrawal['kind'];
-  readonly transaction: string;
-  /** Commands ahead of this one on its target, oldest first. */
-  readonly ahead: readonly {
-    readonly transaction: string;
-    readonly actor: string;
-    readonly phase: Phase | BackPhase | SitePhase | 'queued';
-  }[];
-  /** True if the operation id was already known, so nothing new was started. */
-  readonly repeated: boolean;
-  readonly stateVersion: number;
-  /** For a command with preconditions: the target's generation after the command was accepted. */
-  readonly generation?: number;
-}
+type AnyPhase = Phase | BackPhase | SitePhase;
 
-export interface TransactionView {
-  readonly id: string;
+/** The durable answer to a command. */
+export type OperationReceipt = View<
+  Omit<OperationReceiptAnswer, 'schema' | 'asSealed'>,
+  { phase: AnyPhase | 'queued' }
+>;
+
+export interface TransactionView extends View<Omit<TransactionAnswer, 'schema'>, { phase: AnyPhase | 'queued' }> {
   readonly kind:
     | 'deploy'
     | 'rollback'
@@ -85,65 +72,10 @@ export interface TransactionView {
     | 'remove'
     | 'leave'
     | 'arrive';
-  readonly target: string;
-  /** Of a transaction of a further replica. */
-  readonly replica?: number;
-  readonly actor: string;
-  readonly tenant: string;
-  readonly reason?: string;
-  readonly phase: Phase | BackPhase | SitePhase | 'queued';
-  /** ISO 8601, when the phase was entered. */
-  readonly since: string;
-  readonly phases: readonly {
-    readonly phase: Phase | BackPhase | SitePhase;
-    readonly at: string;
-    readonly tookMs: number | null;
-    readonly note: string | null;
-  }[];
-  readonly waitingOn: WaitNote | null;
-  readonly migration?: MigrationView;
-  readonly pause?: ExpectedPause;
-  readonly incarnation: IncarnationKey | null;
-  readonly revision: string | null;
-  /**
-   * The freeze reading before each irreversible step (I8). `admittedAt` is ISO 8601, or `null` if the freeze blocked
-   * the step.
-   */
-  readonly freezes: readonly {
-    readonly phase: Phase | SitePhase;
-    readonly record: string | null;
-    readonly admittedAt: string | null;
-  }[];
-  readonly result: TransactionResult | null;
 }
 
-export interface TransactionResult {
-  readonly outcome: OutcomeName;
-  readonly incarnation: IncarnationKey | null;
-  readonly revision: string | null;
-  /** From intake to outcome. */
-  readonly durationMs: number;
-  /** `durationMs` minus the recipe's steps, fetches and the program's own startup. */
-  readonly ownMs: number;
-  /** Time from the incumbent's last accepted write to the candidate's first; `null` unless both wrote. */
-  readonly writeGapMs: number | null;
-  readonly requests: {
-    readonly held: number;
-    readonly failed: number;
-    readonly longestHoldMs: number;
-    /** Present if the requests were not counted. The numbers are then meaningless. */
-    readonly measured?: false;
-    readonly cut?: number;
-    readonly full?: number;
-    readonly abandoned?: number;
-  };
-  /** For a static release: the target's newest flip when the transaction ended. */
-  readonly static?: FlipView;
-  readonly refusal: Refusal | null;
-  readonly migration?: MigrationView;
-  readonly pause?: ExpectedPause;
-  readonly warnings?: readonly string[];
-}
+export type TransactionResult = View<TransactionResultAnswer>;
+export type FlipView = NonNullable<TransactionResult['static']>;
 
 /** An incident has opened, or has closed by itself. */
 export interface IncidentEvent {
@@ -173,7 +105,7 @@ export type TransactionEvent = {
   /** Sent twice for each phase: at its start with `tookMs` null, and at its end with its duration. */
   | {
       readonly event: 'phase';
-      readonly phase: Phase | BackPhase | SitePhase;
+      readonly phase: AnyPhase;
       readonly tookMs: number | null;
       readonly note: string | null;
       /** Sent once, before the incumbent is stopped. */

@@ -5,11 +5,11 @@ import type { IncidentCode } from '../../model/incident-code.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
+import type { StaticView } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import { isoAt } from '../show.ts';
 import { staticPlan } from './perform-site.ts';
-import type { StaticView } from './site-api.ts';
 
 /**
  * Poll intervals, because replacing a link raises no event. A faulty site is polled more often, so that its incident
