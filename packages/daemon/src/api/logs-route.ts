@@ -28,8 +28,9 @@ export function logsRoutes(
   serve('getLog', { knows }, async ({ params: { target }, query }) => {
     const chosen = await choose(target, { process: 'main', ...query });
     if (!chosen.ok) return chosen;
-    const { activation, lines = LINES_DEFAULT } = chosen.value;
-    return ok({ schema: 'idunn.log/v1', target, activation, lines: await parts.logs.tail(target, activation, lines) });
+    const { activation } = chosen.value;
+    const lines = await parts.logs.tail(target, activation, chosen.value.lines ?? LINES_DEFAULT);
+    return ok({ schema: 'idunn.log/v1', target, activation, lines });
   });
   serve('followLog', { knows }, async (asked) => {
     const { target } = asked.params;

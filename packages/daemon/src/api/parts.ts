@@ -37,7 +37,6 @@ import type {
 import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
-import type { AnswerOf } from '@idunn/schemas/calls';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
@@ -51,6 +50,7 @@ import type { ChangeStop } from '../stops.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { MachineParts } from './machine-routes.ts';
 import type { PushParts } from './push-routes.ts';
+import type { Reply } from './serve.ts';
 
 export interface BackupParts {
   take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
@@ -139,11 +139,7 @@ export interface ApiParts {
   readonly backups: BackupParts;
   readonly offsite?: OffsiteParts;
   readonly certificates: CertificateParts;
-  readonly adopt?: (
-    request: AdoptionRequest,
-    by: Requester,
-    signal: AbortSignal,
-  ) => Promise<Outcome<DeepReadonly<AnswerOf<'adopt'>>>>;
+  readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<Reply<'adopt'>>>;
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly region?: RegionParts;

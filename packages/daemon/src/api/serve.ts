@@ -31,8 +31,10 @@ export interface Asked<Name extends CallName> {
   readonly reply: FastifyReply;
 }
 
+export type Reply<Name extends CallName> = DeepReadonly<AnswerOf<Name>>;
+
 /** `null`: the handler has taken the reply over, to write a stream. */
-type Handler<Name extends CallName> = (asked: Asked<Name>) => Promise<Outcome<DeepReadonly<AnswerOf<Name>>> | null>;
+type Handler<Name extends CallName> = (asked: Asked<Name>) => Promise<Outcome<Reply<Name>> | null>;
 
 interface Options extends RouteShorthandOptions {
   /** Checks the target that the path or the body names, before the handler runs. */

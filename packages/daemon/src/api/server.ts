@@ -1,6 +1,6 @@
 import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
 import type { Problem } from '@idunn/client';
-import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { type JsonObject, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
@@ -88,7 +88,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
 
   const serve = serving(server, parts);
   serve('getVersion', {}, async () => ok(await parts.version()));
-  serve('getOpenApi', {}, async () => ok((await import('./openapi/document.ts')).openApiDocument()));
+  serve('getOpenApi', {}, async () => ok((await import('./openapi/document.ts')).openApiDocument() as JsonObject));
   serve('getFleet', {}, () => parts.fleet());
   const readStatusOf = statusOfOne(parts);
   serve('getStatus', {}, async ({ query: { target } }) =>

@@ -13,6 +13,7 @@ import { CALLS, LOGIN } from '@idunn/schemas/calls';
 import type { LightMyRequestResponse as Response } from 'fastify';
 import { pino } from 'pino';
 import { EventLog } from '../api/event-log.ts';
+import { shapeOf } from '../api/serve.ts';
 import { apiServer } from '../api/server.ts';
 import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
 import { cookieLine } from './browser.ts';
@@ -130,8 +131,8 @@ test('a request needs the cookie and the key of one session, at its origin', asy
 test('the gate answers its own routes as OpenAPI describes them', async (t) => {
   const { logIn, link, browser } = daemon(t);
   for (const { route, body, answer } of Object.values(LOGIN)) {
-    const answered = await browser(route, await logIn('view'), body && { secret: await link() });
-    answer.parse(answered.json());
+    const answered = await browser(route, await logIn('view'), body === null ? undefined : { secret: await link() });
+    shapeOf(answer).parse(answered.json());
     assert.equal(answered.statusCode, 200, route);
   }
 });

@@ -1,6 +1,7 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { Reply } from '../api/serve.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { releaseStrayRouter } from './stray-router.ts';
@@ -90,7 +91,7 @@ export class RegionSlot implements MembershipSlot {
     return open.ok ? ok(await open.value.look()) : open;
   }
 
-  async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<unknown>> {
+  async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<Reply<'askRegion'>>> {
     return (await import('./actions.ts')).act(this.#deps(), this, request, by, signal);
   }
 
