@@ -11,7 +11,7 @@ import type {
   SteerVerb,
 } from '@idunn/schemas';
 import type { Answer } from '@idunn/schemas/answer';
-import type { RequestOf } from '@idunn/schemas/calls';
+import type { CallRequest } from '@idunn/schemas/calls';
 import { PAGE_RELAY } from './api.ts';
 import { type Answered, callsOver, pathOf, requestOf, streamLines } from './transport/calls.ts';
 import { type FollowRequest, follow } from './transport/follow.ts';
@@ -79,7 +79,7 @@ function methodsOver(socket: DaemonAddress) {
     /** The plan that a rollback would run under. */
     rollbackPlan: anyRollbackPlan as (target: string, to: string | null) => Promise<Answer<PlanAnswer>>,
     /** `plan` and `rollbackPlan`, for a target that may be a static release. */
-    anyPlan,
+    anyPlan: (...asked: Parameters<typeof anyPlan>) => anyPlan(...asked),
     anyRollbackPlan,
     /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
     releases: call('listReleases'),
@@ -115,7 +115,7 @@ function methodsOver(socket: DaemonAddress) {
     setMaintenance: call('setMaintenance'),
     events: (request: Omit<FollowRequest, 'socket'>) => follow({ ...request, socket }),
     /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
-    exec: (body: RequestOf<'exec'>) => stream('exec', { body }),
+    exec: (body: CallRequest<'exec'>) => stream('exec', { body }),
     /** Answers once the command has taken the input; send the next piece only then. */
     execInput: call('sendExecInput'),
     inspect: call('inspect'),
@@ -149,7 +149,7 @@ function methodsOver(socket: DaemonAddress) {
     rotateSecretKey: call('rotateSecretKey'),
     authorizations: call('listAuthorizations'),
     /** Submits a signed release authorization, a DSSE envelope. */
-    authorize: (target: string, envelope: RequestOf<'authorize'>['envelope']) =>
+    authorize: (target: string, envelope: CallRequest<'authorize'>['envelope']) =>
       ask('authorize', { body: { target, envelope } }),
     /** Takes a backup. It answers once the file was read back whole. */
     backup: call('backUp'),
@@ -168,8 +168,8 @@ function methodsOver(socket: DaemonAddress) {
     build: call('getBuild'),
     exportBuild: call('exportBuild'),
     takeBuild: (target: string, directory: string) => ask('takeBuild', { body: { target, directory } }),
-    /** Packs, pushes or pulls while its events are read. The last is the package or a refusal, unless the daemon dies. */
-    transferPackage: (body: RequestOf<'transferPackage'>) => stream('transferPackage', { body }),
+    /** Packs, pushes or pulls while its events are read. The last is the package or a refusal, if the daemon lives. */
+    transferPackage: (body: CallRequest<'transferPackage'>) => stream('transferPackage', { body }),
     /** What a removal of the target would leave. It changes nothing. */
     removal: (target: string, query: { deleteState: boolean }) => ask('previewRemoval', { of: target, query }),
     /** Ends the observer, the helpers and the daemon of a fleet whose targets are all down. */

@@ -12,10 +12,10 @@ import type { ReleasesApi } from './life/releases-api.ts';
 import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
 import type { RolloutsApi } from './rollout/rollouts-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
-import type { View } from './views/view.ts';
+import type { EngineView } from './views/view.ts';
 
 export type * from './target-api.ts';
-export type { Preconditions, Requester };
+export type { EngineView, Preconditions, Requester };
 
 export type Command = Requester & {
   /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
@@ -54,12 +54,12 @@ export type Withdrawal = Requester & {
 type AnyPhase = Phase | BackPhase | SitePhase;
 
 /** The durable answer to a command. */
-export type OperationReceipt = View<
+export type OperationReceipt = EngineView<
   Omit<OperationReceiptAnswer, 'schema' | 'asSealed'>,
   { phase: AnyPhase | 'queued' }
 >;
 
-export interface TransactionView extends View<Omit<TransactionAnswer, 'schema'>, { phase: AnyPhase | 'queued' }> {
+export interface TransactionView extends EngineView<Omit<TransactionAnswer, 'schema'>, { phase: AnyPhase | 'queued' }> {
   readonly kind:
     | 'deploy'
     | 'rollback'
@@ -74,7 +74,7 @@ export interface TransactionView extends View<Omit<TransactionAnswer, 'schema'>,
     | 'arrive';
 }
 
-export type TransactionResult = View<TransactionResultAnswer>;
+export type TransactionResult = EngineView<TransactionResultAnswer>;
 export type FlipView = NonNullable<TransactionResult['static']>;
 
 /** An incident has opened, or has closed by itself. */

@@ -1,7 +1,7 @@
 import type { IncarnationStatus, JobStatus, TargetStatus } from '@idunn/schemas';
 import type { WaitNote } from './actor/wait-note.ts';
 import type { RolloutView } from './rollout/rollouts-api.ts';
-import type { View } from './views/view.ts';
+import type { EngineView } from './views/view.ts';
 
 export type { WaitNote };
 
@@ -18,15 +18,15 @@ type AddedByDaemon =
   | 'runsAs';
 
 /** One target, as `idunn.status/v1` carries it. */
-export interface TargetView extends View<Omit<TargetStatus, AddedByDaemon | 'asked' | 'transaction' | 'staged'>> {
+export interface TargetView extends EngineView<Omit<TargetStatus, AddedByDaemon | 'asked' | 'transaction' | 'staged'>> {
   // The schema lets an older daemon leave out `asked` and `actor`.
-  readonly asked: View<Required<TargetStatus>['asked']>;
-  readonly transaction: (View<NonNullable<TargetStatus['transaction']>> & { readonly actor: string }) | null;
+  readonly asked: EngineView<Required<TargetStatus>['asked']>;
+  readonly transaction: (EngineView<NonNullable<TargetStatus['transaction']>> & { readonly actor: string }) | null;
   readonly staged?: RolloutView;
 }
 
-export type IncarnationView = View<IncarnationStatus>;
-export type JobView = View<JobStatus>;
+export type IncarnationView = EngineView<IncarnationStatus>;
+export type JobView = EngineView<JobStatus>;
 export type Incident = TargetView['incidents'][number];
 /** A freeze or hold that is engaged; `clearedBy` is the command that ends it. */
 export type StopView = TargetView['freezes'][number];

@@ -1,5 +1,5 @@
 import { type Answer, answered } from '@idunn/schemas/answer';
-import { type AnswerOf, type CallName, type ParameterOf, type RequestOf, routeOf } from '@idunn/schemas/calls';
+import { type CallAnswer, type CallName, type CallRequest, type ParameterOf, routeOf } from '@idunn/schemas/calls';
 import { type ApiRequest, askJson, open, readAnswer } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 
@@ -16,23 +16,23 @@ interface Given<Body> {
 /** JSON leaves out a field that is `undefined`. */
 type Sent<Body> = { [Field in keyof Body]: Body[Field] | (object extends Pick<Body, Field> ? undefined : never) };
 
-export type Answered<Name extends CallName> = Promise<Answer<AnswerOf<Name>>>;
-export type Streamed<Name extends CallName> = Promise<Answer<AsyncIterable<AnswerOf<Name>>>>;
+export type Answered<Name extends CallName> = Promise<Answer<CallAnswer<Name>>>;
+export type Streamed<Name extends CallName> = Promise<Answer<AsyncIterable<CallAnswer<Name>>>>;
 
 /** A call as a function of its path's parameter and of its body, where it has them. */
 export type Method<Name extends CallName> = [ParameterOf<Name>] extends [never]
-  ? [RequestOf<Name>] extends [undefined]
+  ? [CallRequest<Name>] extends [undefined]
     ? () => Answered<Name>
-    : (request: RequestOf<Name>) => Answered<Name>
-  : [RequestOf<Name>] extends [undefined]
+    : (request: CallRequest<Name>) => Answered<Name>
+  : [CallRequest<Name>] extends [undefined]
     ? (name: string) => Answered<Name>
-    : (name: string, request: RequestOf<Name>) => Answered<Name>;
+    : (name: string, request: CallRequest<Name>) => Answered<Name>;
 
 interface Calls {
-  readonly ask: <Name extends CallName>(name: Name, given: Given<Sent<RequestOf<Name>>>) => Answered<Name>;
+  readonly ask: <Name extends CallName>(name: Name, given: Given<Sent<CallRequest<Name>>>) => Answered<Name>;
   readonly call: <Name extends CallName>(name: Name) => Method<Name>;
   /** For a call that answers with one JSON document a line. */
-  readonly stream: <Name extends CallName>(name: Name, given: Given<RequestOf<Name>>) => Streamed<Name>;
+  readonly stream: <Name extends CallName>(name: Name, given: Given<CallRequest<Name>>) => Streamed<Name>;
 }
 
 /** Makes the calls of `CALLS`. The table gives the types; nothing checks an answer against its schema. */

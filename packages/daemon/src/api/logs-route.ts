@@ -6,7 +6,7 @@ import type { FastifyInstance } from 'fastify';
 import { chooseLogs, type LogChoice } from '../logs/choose-logs.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import type { ApiParts } from './parts.ts';
-import { type Asked, type KnowsTarget, serving } from './serve.ts';
+import { type KnowsTarget, type ParsedRequest, serving } from './serve.ts';
 
 const LINES_DEFAULT = 100;
 
@@ -56,7 +56,7 @@ export function logsRoutes(
 
 /** Answers with the text of each item, as fast as the client reads. */
 export async function streamLog<Item>(
-  { request, reply, signal }: Pick<Asked<'readLogs'>, 'request' | 'reply' | 'signal'>,
+  { request, reply, signal }: Pick<ParsedRequest<'readLogs'>, 'request' | 'reply' | 'signal'>,
   type: string,
   items: AsyncIterable<Item>,
   textOf: (item: Item) => string,

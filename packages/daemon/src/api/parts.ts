@@ -50,7 +50,7 @@ import type { ChangeStop } from '../stops.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { MachineParts } from './machine-routes.ts';
 import type { PushParts } from './push-routes.ts';
-import type { Reply } from './serve.ts';
+import type { ApiReply } from './serve.ts';
 
 export interface BackupParts {
   take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
@@ -139,7 +139,11 @@ export interface ApiParts {
   readonly backups: BackupParts;
   readonly offsite?: OffsiteParts;
   readonly certificates: CertificateParts;
-  readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<Reply<'adopt'>>>;
+  readonly adopt?: (
+    request: AdoptionRequest,
+    by: Requester,
+    signal: AbortSignal,
+  ) => Promise<Outcome<ApiReply<'adopt'>>>;
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly region?: RegionParts;

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
 import type { ApiParts } from './parts.ts';
 import { visitors, whoAsks } from './requester.ts';
-import { type Asked, serving } from './serve.ts';
+import { type ParsedRequest, serving } from './serve.ts';
 
 /** How long the answer to a revocation waits for the build to be gone, unless the request says otherwise. */
 const REVOKE_WAIT_MS = 60_000;
@@ -44,7 +44,7 @@ export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
   }
 
   async function change(
-    { request, params: { build } }: Pick<Asked<'getLife'>, 'request' | 'params'>,
+    { request, params: { build } }: Pick<ParsedRequest<'getLife'>, 'request' | 'params'>,
     verb: Verb,
     waitMs = 0,
   ) {

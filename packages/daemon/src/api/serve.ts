@@ -2,9 +2,9 @@ import type { Requester } from '@idunn/authority';
 import type { DeepReadonly } from '@idunn/client';
 import { type Outcome, ok } from '@idunn/kernel';
 import {
-  type AnswerOf,
   type BodyOf,
   CALLS,
+  type CallAnswer,
   type CallName,
   type ParameterOf,
   type QueryOf,
@@ -20,7 +20,7 @@ import { whoAsks } from './requester.ts';
 export type KnowsTarget = (target: string) => Promise<Outcome<'known'>>;
 
 /** A request whose body and query have passed the schemas of its call. */
-export interface Asked<Name extends CallName> {
+export interface ParsedRequest<Name extends CallName> {
   readonly params: Readonly<Record<ParameterOf<Name>, string>>;
   readonly body: BodyOf<Name>;
   readonly query: QueryOf<Name>;
@@ -31,10 +31,10 @@ export interface Asked<Name extends CallName> {
   readonly reply: FastifyReply;
 }
 
-export type Reply<Name extends CallName> = DeepReadonly<AnswerOf<Name>>;
+export type ApiReply<Name extends CallName> = DeepReadonly<CallAnswer<Name>>;
 
 /** `null`: the handler has taken the reply over, to write a stream. */
-type Handler<Name extends CallName> = (asked: Asked<Name>) => Promise<Outcome<Reply<Name>> | null>;
+type Handler<Name extends CallName> = (asked: ParsedRequest<Name>) => Promise<Outcome<ApiReply<Name>> | null>;
 
 interface Options extends RouteShorthandOptions {
   /** Checks the target that the path or the body names, before the handler runs. */

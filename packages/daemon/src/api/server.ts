@@ -1,6 +1,6 @@
 import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
 import type { Problem } from '@idunn/client';
-import { type JsonObject, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
@@ -31,6 +31,7 @@ import { releaseRoutes } from './release-routes.ts';
 import { submitRestart } from './restart.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
 import { secretsRoutes } from './secrets-route.ts';
+import type { ApiReply } from './serve.ts';
 import { serving } from './serve.ts';
 import { readStatus, statusOfOne } from './status.ts';
 import { stopsRoute } from './stops-route.ts';
@@ -88,7 +89,9 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
 
   const serve = serving(server, parts);
   serve('getVersion', {}, async () => ok(await parts.version()));
-  serve('getOpenApi', {}, async () => ok((await import('./openapi/document.ts')).openApiDocument() as JsonObject));
+  serve('getOpenApi', {}, async () =>
+    ok((await import('./openapi/document.ts')).openApiDocument() as ApiReply<'getOpenApi'>),
+  );
   serve('getFleet', {}, () => parts.fleet());
   const readStatusOf = statusOfOne(parts);
   serve('getStatus', {}, async ({ query: { target } }) =>

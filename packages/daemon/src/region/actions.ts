@@ -2,7 +2,7 @@ import { deleteRecords, type Requester, recordsOf, WHOLE_FLEET } from '@idunn/au
 import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
-import type { Reply } from '../api/serve.ts';
+import type { ApiReply } from '../api/serve.ts';
 import { backUpMoment } from './backup-at.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
@@ -21,7 +21,7 @@ export async function act(
   request: RegionRequest,
   by: Requester,
   signal: AbortSignal,
-): Promise<Outcome<Reply<'askRegion'>>> {
+): Promise<Outcome<ApiReply<'askRegion'>>> {
   const told = async <T>(
     kind: string,
     subject: string,

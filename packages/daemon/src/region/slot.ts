@@ -1,7 +1,7 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Reply } from '../api/serve.ts';
+import type { ApiReply } from '../api/serve.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { releaseStrayRouter } from './stray-router.ts';
@@ -51,7 +51,7 @@ export class RegionSlot implements MembershipSlot {
     return changed;
   }
 
-  /** Opens the region that fleet.toml names, if any. Does not wait for the bucket. Call it inside `inTurn`. */
+  /** Opens the region that fleet.toml names, if any. Does not wait for the bucket. ApiCall it inside `inTurn`. */
   async open(): Promise<void> {
     const deps = this.#deps();
     const settings = deps.context.fleet.last.fleet.region;
@@ -67,7 +67,7 @@ export class RegionSlot implements MembershipSlot {
     for (const target of deps.context.fleet.last.targets) this.#tell(target);
   }
 
-  /** Called after the machine has left its region. Call it inside `inTurn`. */
+  /** Called after the machine has left its region. ApiCall it inside `inTurn`. */
   async close(): Promise<void> {
     await this.#membership?.stop();
     this.#membership = null;
@@ -91,7 +91,7 @@ export class RegionSlot implements MembershipSlot {
     return open.ok ? ok(await open.value.look()) : open;
   }
 
-  async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<Reply<'askRegion'>>> {
+  async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<ApiReply<'askRegion'>>> {
     return (await import('./actions.ts')).act(this.#deps(), this, request, by, signal);
   }
 

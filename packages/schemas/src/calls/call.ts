@@ -7,7 +7,7 @@ export type ShapeName = { [Name in keyof Shapes]: Shapes[Name] extends { _zod: o
 /** `bytes`: a file as `application/octet-stream`. */
 type BodyName = ShapeName | 'bytes' | null;
 
-export interface Call<
+export interface ApiCall<
   Route extends string = string,
   Query extends ShapeName | null = ShapeName | null,
   Body extends BodyName = BodyName,
@@ -23,14 +23,17 @@ export interface Call<
   readonly as?: 'text/event-stream' | 'application/x-ndjson' | 'text/plain';
 }
 
-type More<Query> = Pick<Call, 'as'> & { readonly query?: Query };
+type More<Query> = Pick<ApiCall, 'as'> & { readonly query?: Query };
 
 export const get = <Path extends `/${string}`, Answer extends ShapeName, Query extends ShapeName | null = null>(
   path: Path,
   summary: string,
   answer: Answer,
   more: More<Query> = {},
-): Call<`GET ${Path}`, Query, null, Answer> => ({ ...post(path, summary, null, answer, more), route: `GET ${path}` });
+): ApiCall<`GET ${Path}`, Query, null, Answer> => ({
+  ...post(path, summary, null, answer, more),
+  route: `GET ${path}`,
+});
 
 export const post = <
   Path extends `/${string}`,
@@ -43,7 +46,7 @@ export const post = <
   body: Body,
   answer: Answer,
   more: More<Query> = {},
-): Call<`POST ${Path}`, Query, Body, Answer> => ({
+): ApiCall<`POST ${Path}`, Query, Body, Answer> => ({
   route: `POST ${path}`,
   summary,
   body,

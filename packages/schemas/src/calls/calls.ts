@@ -1,4 +1,4 @@
-import { type Call, get, post } from './call.ts';
+import { type ApiCall, get, post } from './call.ts';
 
 const status = {
   getVersion: get('/v1/version', 'The daemon and its helpers', 'version'),
@@ -183,7 +183,7 @@ export const CALLS = {
 };
 
 /** The calls by their heading in the reference. */
-export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
+export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, ApiCall>>>> = {
   Status: status,
   Deployments: deployments,
   Builds: builds,
@@ -196,7 +196,7 @@ export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, Call>>
 };
 
 /** What the page's gate answers itself. The operator's socket has none of these. */
-export const LOGIN: Readonly<Record<string, Call>> = {
+export const LOGIN: Readonly<Record<string, ApiCall>> = {
   logIn: post('/v1/session', 'Spend a link, for a cookie and a key', 'loginRequest', 'login'),
   getSession: get('/v1/session', 'Who is logged in', 'session'),
   logOut: post('/v1/session/end', 'End this session', null, 'sessionEnded'),

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { ShapeName, Shapes } from './call.ts';
 import { CALLS } from './calls.ts';
 
-export type { Call, ShapeName } from './call.ts';
+export type { ApiCall, ShapeName } from './call.ts';
 export { CALL_GROUPS, CALLS, LOGIN } from './calls.ts';
 
 type Calls = typeof CALLS;
@@ -12,11 +12,11 @@ type Parsed<Name> = Name extends ShapeName ? z.output<Shapes[Name]> : undefined;
 type Written<Name> = Name extends ShapeName ? z.input<Shapes[Name]> : undefined;
 
 /** The body as a client writes it. */
-export type RequestOf<Name extends CallName> = Written<Calls[Name]['body']>;
+export type CallRequest<Name extends CallName> = Written<Calls[Name]['body']>;
 /** The body as the daemon has parsed it. */
 export type BodyOf<Name extends CallName> = Parsed<Calls[Name]['body']>;
 export type QueryOf<Name extends CallName> = Parsed<Calls[Name]['query']>;
-export type AnswerOf<Name extends CallName> = Parsed<Calls[Name]['answer']>;
+export type CallAnswer<Name extends CallName> = Parsed<Calls[Name]['answer']>;
 /** The name of the path's parameter; `never` if it has none. */
 export type ParameterOf<Name extends CallName> = Calls[Name]['route'] extends `${string}:${infer Rest}`
   ? Rest extends `${infer Parameter}/${string}`

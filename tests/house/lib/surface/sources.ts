@@ -23,8 +23,8 @@ const TEXTS: ReadonlySet<string> = new Set(['kernel.catalogue', 'kernel.catalogu
 
 /** Which sources to read: by their path below `packages/`, and by their text, which is quicker than the compiler. */
 type Sources = readonly [path: RegExp, text: RegExp];
-const DOCUMENTS: Sources = [/^(?:cli|agent)\//, /'idunn\./];
-const FORMATS: Sources = [/^(?!(?:cli|agent|simulator|web)\/)/, /\bschema[:,]/];
+const DOCUMENTS: Sources = [/^(?:cli|install|agent)\//, /'idunn\./];
+const FORMATS: Sources = [/^(?!(?:cli|install|agent|simulator|web)\/)/, /\bschema[:,]/];
 const ROUTES: Sources = [/^daemon\//, /['`]\/(?:v1\/|metrics)|\bserve\(/];
 
 /** What the observer signs, each with its export of `@idunn/readiness`. No source names the two side by side. */

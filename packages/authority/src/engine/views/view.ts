@@ -16,8 +16,8 @@ interface Narrowed {
  * A shape of the API as the engine builds it: read-only, and with the types of `Narrowed` and of `More`. The schemas in
  * `@idunn/schemas` describe the fields.
  */
-export type View<Shape, More = object> = {
+export type EngineView<Shape, More = object> = {
   readonly [K in keyof Shape]: K extends keyof (Narrowed & More)
     ? (Narrowed & More)[K] | Extract<Shape[K], null>
-    : View<Exclude<Shape[K], undefined>, More>;
+    : EngineView<Exclude<Shape[K], undefined>, More>;
 };

@@ -1,6 +1,6 @@
 import { API_VERSION } from '@idunn/client';
 import * as shapes from '@idunn/schemas';
-import { CALL_GROUPS, type Call, LOGIN } from '@idunn/schemas/calls';
+import { type ApiCall, CALL_GROUPS, LOGIN } from '@idunn/schemas/calls';
 import { z } from 'zod';
 import { shapeOf } from '../serve.ts';
 
@@ -62,7 +62,7 @@ export function openApiDocument(): Record<string, unknown> {
 }
 
 function describe(
-  { route, summary, query, body, answer, as }: Call,
+  { route, summary, query, body, answer, as }: ApiCall,
   refTo: (shape: z.ZodType, part: 'Request' | 'Answer') => JsonSchema,
 ): Record<string, unknown> {
   const inPath = [...route.matchAll(/:(\w+)/g)].map(([, name]) => ({
