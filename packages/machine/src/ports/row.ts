@@ -62,7 +62,7 @@ export type CallRows<Port> = {
 
 export const aboutPlan = (asked: AnyPlan): CallSubject =>
   isStaticPlan(asked)
-    ? { target: asked.target }
+    ? { target: asked.target, plan: asked }
     : { target: asked.target, plan: asked, launch: asked.launch, state: asked.state };
 
 export const ofTarget = (target: string): CallSubject => ({ target });

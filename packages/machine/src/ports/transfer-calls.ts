@@ -6,7 +6,7 @@ import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
 import { aboutPlan, type CallRows, ofTarget } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { done, list, name, object, outcome, plan, text } from './words.ts';
+import { done, list, name, object, outcome, anyPlan as plan, text } from './words.ts';
 
 type Bytes = AsyncIterable<Uint8Array>;
 

@@ -1,12 +1,11 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Exit } from '@idunn/authority';
-import { absent, type Outcome, ok, pause, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
+import { absent, type Outcome, ok, pause, refusal, refused, seen, type Timers, Turns, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
 import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
-import { Turns } from '../../system/turns.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';
 import { Bus, BusError, SYSTEM_BUS, type UnitProperty } from './bus.ts';
