@@ -13,7 +13,7 @@ import {
 } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { prepareBackupDirectory } from '../backups/directory.ts';
+import { prepareBackupDirectory } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
 
 /** The stores of a service that Idunn does not run yet, and the manifest of their backup. */

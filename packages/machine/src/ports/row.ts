@@ -3,7 +3,6 @@ import {
   type HealthContract,
   isStaticPlan,
   type LaunchContract,
-  type Plan,
   type RouteContract,
   type StateContract,
 } from '@idunn/release';
