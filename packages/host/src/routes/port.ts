@@ -1,4 +1,4 @@
-import type { AccessChoice, AccessLog, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
+import type { AccessBatches, AccessChoice, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
@@ -6,7 +6,7 @@ import type { HostCheck } from '../doctor/checks.ts';
 /** Reads what carries a machine's traffic. It changes nothing. */
 export interface TrafficPort {
   /** The paths are not redacted. */
-  accessLog(target: string, choice: AccessChoice, signal: AbortSignal): AccessLog;
+  accessLog(target: string, choice: AccessChoice, signal: AbortSignal): AccessBatches;
   /** Lines of `idunn doctor` about the router, the file server and the firewall, as far as they are in use. */
   checks(): Promise<readonly HostCheck[]>;
   /** Checks that the route's proxy is there and can carry it. */

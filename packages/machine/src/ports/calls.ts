@@ -121,7 +121,7 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 
-/** An older agent reads such a plan, but has no router. The calls for routes and static releases came in one release. */
+/** An older agent reads such a plan, but has no router. The calls for routes and sites came in one release. */
 export const unreadForRoute = ({ route, launch }: AnyPlan, reads: readonly string[]): readonly string[] =>
   (route === null && launch !== undefined) || reads.includes('site.flip') ? [] : ['route.stage', 'site.flip'];
 

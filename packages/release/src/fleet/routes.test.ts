@@ -139,7 +139,8 @@ test('F9: routes share a name under different prefixes, and agree on HTTP/2 ther
 });
 
 test('F9: an address is taken once on each machine', () => {
-  const on = (node: string, target: string): string => change(routed(LISTEN, target), 'node = "local"', `node = "${node}"`);
+  const on = (node: string, target: string): string =>
+    change(routed(LISTEN, target), 'node = "local"', `node = "${node}"`);
   assert.deepEqual(between(routed(LISTEN, 'one'), on('raven', 'two'), on('crow', 'three')), []);
   assert.match(between(on('raven', 'one'), on('raven', 'two')).join(), /127\.0\.0\.1:8080 is bound twice/);
 });

@@ -15,7 +15,7 @@ export interface AccessChoice {
 }
 
 /** The requests in order of completion, in batches. One `end` follows the existing entries. */
-export type AccessLog = AsyncIterable<readonly AccessRecord[] | 'end'>;
+export type AccessBatches = AsyncIterable<readonly AccessRecord[] | 'end'>;
 
 export interface AccessSource {
   readonly files: readonly [current: string, earlier: string];
@@ -32,7 +32,7 @@ export async function* readAccessLog(
   { files: [current, earlier], timers }: AccessSource,
   { lines: last, since = 0, follow = false }: AccessChoice,
   signal: AbortSignal,
-): AccessLog {
+): AccessBatches {
   const chosen = (lines: string[]): string[] => lines.filter((line) => Number.parseInt(line, 10) >= since);
   const records = (lines: readonly string[]): AccessRecord[] => lines.flatMap((line) => parseAccessLine(line) ?? []);
   let live = await opened(current);
@@ -68,7 +68,7 @@ export async function* readAccessLog(
  * Redacts only the paths, so that a numeric secret does not erase a time or a size. `redact` receives several paths at
  * once, one per line. If it returns a different number of lines, it has failed and no path is shown.
  */
-export async function* redactPaths(log: AccessLog, redact: (text: string) => Promise<string>): AccessLog {
+export async function* redactPaths(log: AccessBatches, redact: (text: string) => Promise<string>): AccessBatches {
   for await (const read of log) {
     if (read === 'end') yield read;
     if (read === 'end' || read.length === 0) continue;

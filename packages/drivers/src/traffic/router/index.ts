@@ -1,5 +1,11 @@
 export { type RouterMetrics, routerBuild, routerProgram, type TrafficProblem } from '@idunn/router';
-export { type AccessChoice, type AccessLog, type AccessRecord, readAccessLog, redactPaths } from './access-reader.ts';
+export {
+  type AccessBatches,
+  type AccessChoice,
+  type AccessRecord,
+  readAccessLog,
+  redactPaths,
+} from './access-reader.ts';
 export { barTo } from './bar.ts';
 export { createRouterDriver, type RouterDriver, type RouterDriverOptions, type RouterStatus } from './driver.ts';
 export { type RouteFiles, type RouteSettings, routeFiles } from './settings-files.ts';
