@@ -23,7 +23,7 @@ export interface AttendantOptions {
   readonly log: (line: string) => void;
 }
 
-/** Which process of which activation is to be spoken for. */
+/** The activation and process to attend. */
 export type AttendRequest = Pick<AttendedRecord, 'activation' | 'directory' | 'pid' | 'startTime'>;
 
 export interface AttendantMetrics {
@@ -41,7 +41,7 @@ export interface LatestPresence {
   readonly ageMs: number;
 }
 
-/** Speaks for every program of the fleet that does not speak for itself. */
+/** Probes and signs presence for every program in the fleet that does not sign its own. */
 export class Attendant {
   readonly #options: AttendantOptions;
   readonly #probers = new Map<string, Prober>();
@@ -61,13 +61,13 @@ export class Attendant {
     );
   }
 
-  /** Takes up what an earlier attendant of this boot attended. */
+  /** Resumes the activations that an earlier attendant attended during this boot. */
   static async open(options: AttendantOptions): Promise<Outcome<Attendant>> {
     const attendant = new Attendant(options);
     const records = await attendant.#file.read();
     if (!records.ok) return records;
     const living = records.value.filter(({ pid, startTime }) => lives(pid, startTime) !== 'no');
-    // Spread in time: a thousand probes at once would be a load that nobody asked for.
+    // Stagger the first probes. A thousand at once would cause a load spike.
     for (const [index, record] of living.entries()) {
       const taken = attendant.#take(record, (index / living.length) * LIMITS.spreadMs);
       if (!taken.ok) options.log(`${record.activation} is attended no more: ${taken.refusal.reason}`);
@@ -75,7 +75,7 @@ export class Attendant {
     return ok(attendant);
   }
 
-  /** Attends a process from now on; the same one again changes nothing. Answers its newest presence, if it has one. */
+  /** Starts attending a process. Repeating the call changes nothing. Returns the newest presence, if there is one. */
   async attend(ask: AttendRequest): Promise<Outcome<{ readonly presence: LatestPresence | null }>> {
     const known = this.#probers.get(ask.activation)?.record;
     if (known?.pid === ask.pid && known.startTime === ask.startTime)
@@ -101,7 +101,7 @@ export class Attendant {
     return ok('forgotten');
   }
 
-  /** Answers once the epoch is kept: what is said under it survives this process. */
+  /** Resolves once the epoch is saved, so a presence signed under it stays valid if the attendant restarts. */
   async grant(activation: string, epoch: number): Promise<Outcome<'granted'>> {
     const prober = this.#probers.get(activation);
     if (prober === undefined) {
@@ -114,7 +114,9 @@ export class Attendant {
     return kept.ok ? ok('granted') : kept;
   }
 
-  /** A page of what is known, ordered by activation; `after` is the last one of the page before. */
+  /**
+   * Returns one page of attended programs, ordered by activation. `after` is the last activation of the previous page.
+   */
   list(after: string): readonly ProberView[] {
     const names = [...this.#probers.keys()].filter((activation) => activation > after).sort();
     return names.slice(0, LIMITS.page).flatMap((activation) => this.view(activation) ?? []);
@@ -136,13 +138,13 @@ export class Attendant {
     };
   }
 
-  /** Each presence as it is signed. Answers how to end it. */
+  /** Calls the listener with each presence as it is signed. Returns a function that unsubscribes. */
   subscribe(listener: (heard: LatestPresence) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Ends in order: what is attended stays in the file for who follows. */
+  /** Shuts down gracefully. The attended activations stay in the file for the next attendant. */
   async close(): Promise<void> {
     for (const prober of this.#probers.values()) prober.stop();
     await this.#keep();

@@ -2,7 +2,7 @@ import { type Outcome, ok, readPlainFile, refusal, refused, replaceFile } from '
 import { messageOf } from '@idunn/workload/attending';
 import { type AttendedRecord, attendedFileSchema } from './model/record.ts';
 
-/** Largest file that is read: 10,000 programs with room to spare. */
+/** The largest file that is read. It easily fits 10,000 programs. */
 const BOOK_LIMIT_BYTES = 67_108_864;
 
 interface Head {
@@ -10,7 +10,9 @@ interface Head {
   readonly bootId: string;
 }
 
-/** What is attended, in one file that is replaced whole: an attendant that died is followed by one that goes on. */
+/**
+ * Stores the attended activations in one file that is replaced atomically, so a new attendant can resume after a crash.
+ */
 export class AttendedFile {
   readonly #path: string;
   readonly #head: Head;
@@ -25,8 +27,8 @@ export class AttendedFile {
   }
 
   /**
-   * What an earlier attendant of this boot left. A file that cannot be read is no empty one (F9): refused as
-   * `attendant-file-unreadable`.
+   * Reads what an earlier attendant saved during this boot. An unreadable file is refused as
+   * `attendant-file-unreadable`, never treated as empty (F9).
    */
   async read(): Promise<Outcome<readonly AttendedRecord[]>> {
     try {
@@ -40,7 +42,10 @@ export class AttendedFile {
     }
   }
 
-  /** Resolves when everything that is attended now is kept; writes that are asked for meanwhile are one. */
+  /**
+   * Resolves when all currently attended activations are saved. Calls made during a write are merged into one further
+   * write.
+   */
   keep(): Promise<Outcome<'kept'>> {
     if (this.#writing === null) {
       this.#writing = this.#write().finally(() => {
@@ -57,7 +62,7 @@ export class AttendedFile {
 
   async #write(): Promise<Outcome<'kept'>> {
     const content = { schema: 'idunn.attended/v1', ...this.#head, attended: this.#render() };
-    // Activations end with the boot: what would survive it is worth nothing.
+    // Activations end at reboot, so the file does not need to survive one.
     const written = await replaceFile(this.#path, `${JSON.stringify(content)}\n`, 'process');
     if (written.kind !== 'failed') return ok('kept');
     return refused(refusal('attendant-file-not-written', `${this.#path} cannot be written: ${written.because}.`));

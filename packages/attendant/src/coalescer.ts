@@ -2,15 +2,15 @@ import { type Machine, TOGETHER_MS } from '@idunn/workload/attending';
 import { LIMITS } from './limits.ts';
 
 /**
- * Lets what is not urgent happen together, at the next moment that the programs of this machine share: signed and
- * delivered in a burst, presences cost a fraction of what they cost one by one. A burst is no longer than whoever hears
- * it can have waiting; what is left of it follows after a pause.
+ * Batches non-urgent work at the next tick that all programs on this machine share. Signing and delivering presences in
+ * a burst is far cheaper than one by one. A burst never exceeds what the receiver can queue, and the rest follows after
+ * a pause.
  */
 export class Coalescer {
   readonly #machine: Machine;
-  /** For the next common moment. */
+  /** Callbacks that wait for the next shared tick. */
   readonly #waiting = new Set<() => void>();
-  /** As soon as there is room. */
+  /** Callbacks that run as soon as a burst has room. */
   readonly #due = new Set<() => void>();
   #isTimed = false;
   #isFlushing = false;
@@ -19,7 +19,7 @@ export class Coalescer {
     this.#machine = machine;
   }
 
-  /** Calls `act` once at the next common moment; the same one again before that changes nothing. */
+  /** Calls `act` once at the next shared tick. Adding it again before then changes nothing. */
   add(act: () => void): void {
     this.#waiting.add(act);
     if (this.#isTimed) return;
@@ -28,7 +28,7 @@ export class Coalescer {
     this.#machine.after(Math.ceil(delayMs), () => this.#moment());
   }
 
-  /** Calls `act` once, at once but for all that many ask for at the same time. */
+  /** Calls `act` once, immediately unless too many callbacks are due at the same time. */
   soon(act: () => void): void {
     this.#due.add(act);
     if (this.#isFlushing) return;

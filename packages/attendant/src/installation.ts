@@ -4,10 +4,13 @@ import { installedBuild } from '@idunn/kernel/helper';
 
 const fromSource = import.meta.url.endsWith('.ts');
 
-/** The attendant program of this installation, by argv; it runs from source where this package does. */
+/** The argv of this installation's attendant. It runs from source if this package does. */
 export const attendantProgram = (): Argv => program(fromSource ? './main.ts' : './main.js');
 
-/** The program that runs another on a copy of its state and looks at it, by argv without its orders. */
+/**
+ * The argv of the rehearser, without its orders file. The rehearser runs a program on a copy of its state and probes
+ * it.
+ */
 export const rehearserProgram = (): Argv => program(fromSource ? './rehearser.ts' : './rehearser.js');
 
 type Argv = readonly [string, ...string[]];
@@ -17,6 +20,6 @@ function program(name: string): Argv {
   return [process.execPath, '--max-semi-space-size=1', ...(fromSource ? ['--conditions=source'] : []), file];
 }
 
-/** Another name means that the installed bytes were replaced. */
+/** A digest of the installed files. A different digest means that they were replaced. */
 export const attendantBuild = (): Digest =>
   installedBuild([import.meta.url, ...['@idunn/kernel', '@idunn/workload'].map((name) => import.meta.resolve(name))]);

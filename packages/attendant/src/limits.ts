@@ -1,30 +1,33 @@
 /** Every queue, wait and buffer of the attendant has its limit here. */
 export const LIMITS = {
-  /** Programs that one attendant speaks for. */
+  /** The most programs that one attendant attends. */
   targets: 10_000,
-  /** Probes over a connection, and commands, that run at once; the others wait their turn. */
+  /** The most connection probes and command probes that run at once. The rest are queued. */
   connections: 64,
   commands: 8,
 
-  /** How much of an answer is read: more than a secret is long, so that none is cut before it is taken out. */
+  /** How much of a response is read. It is longer than any secret, so no secret is truncated before redaction. */
   bodyBytes: 262_144,
-  /** How much of an answer, or of a command's output, is shown. */
+  /** How much of a response or a command's output is shown. */
   shownCharacters: 200,
-  /** A command that writes more is ended, and its reading is bad. */
+  /** A command that writes more is killed, and its reading is bad. */
   outputBytes: 1_048_576,
-  /** How long the end of a killed command is waited for. */
+  /** How long to wait for a killed command to exit. */
   commandEndMs: 2_000,
-  /** How long the output of an ended command is waited for. */
+  /** How long to wait for remaining output after a command exits. */
   outputEndMs: 100,
 
-  /** While a program starts it is looked at soon again: after this, then after a growing wait up to its interval. */
+  /** The first probe interval while a program starts. It grows by `growth` up to the program's normal interval. */
   quickMs: { connection: 10, command: 100, growth: 1.2 },
-  /** After a restart of the attendant the first probes are spread over this. */
+  /** After the attendant restarts, the first probes are spread over this period. */
   spreadMs: 1_000,
-  /** Presences that are said at once, the longest well within what may wait on a connection; then others may read. */
+  /**
+   * The presences sent in one burst, and the pause that lets receivers read them. Even the largest burst fits well
+   * within a connection's buffer limit.
+   */
   burst: { presences: 250, pauseMs: 100 },
 
-  /** What one run of the program writes to its log. */
+  /** The most lines that one run of the attendant logs. */
   logLines: 10_000,
   controlConnections: 16,
   /** Entries of one page of a list. */

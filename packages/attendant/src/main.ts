@@ -6,7 +6,7 @@ import { Attendant } from './attendant.ts';
 import { listenForControl } from './control/server.ts';
 import { LIMITS } from './limits.ts';
 
-/** The descriptor on which the starter waits for one line: `{"ready":…}` or `{"refused":…}`. */
+/** The file descriptor on which the parent waits for one line: `{"ready":…}` or `{"refused":…}`. */
 const READY_FD = 3;
 /** `EX_CONFIG` and `EX_SOFTWARE`. */
 const EXIT = { refused: 78, fault: 70 } as const;
@@ -17,7 +17,7 @@ const { values } = parseArgs({
     control: { type: 'string' },
     state: { type: 'string' },
     build: { type: 'string', default: 'unknown' },
-    /** Say on descriptor 3 when it serves. */
+    /** Report on file descriptor 3 when the attendant is ready. */
     notify: { type: 'boolean', default: false },
   },
 });
@@ -49,7 +49,7 @@ function say(message: object): void {
     writeSync(READY_FD, `${JSON.stringify(message)}\n`);
     closeSync(READY_FD);
   } catch {
-    // The starter has gone; the attendant goes on.
+    // The parent has exited. The attendant keeps running.
   }
 }
 
@@ -91,7 +91,7 @@ async function run(): Promise<Outcome<'serving'>> {
   return ok('serving');
 }
 
-/** Loud: on standard error and to the starter. */
+/** Reports the failure on standard error and to the parent, then exits. */
 function fail({ code, reason, remedy }: Refusal): never {
   process.stderr.write(`idunn-attendant: ${code}: ${reason} ${remedy}\n`);
   say({ refused: { code, reason, remedy } });

@@ -22,16 +22,16 @@ import { withSecrets } from './probes/with-secrets.ts';
 
 export interface ProberParts {
   readonly machine: Machine;
-  /** Waits for its turn, then looks. */
+  /** Waits for a free slot, then runs the probe. */
   readonly turn: (kind: 'connection' | 'command', look: () => Promise<ProbeResult>) => Promise<ProbeResult>;
-  /** Who listens on the port of its endpoint. */
+  /** Finds the process that listens on the endpoint's port. */
   readonly listener: (record: AttendedRecord, port: number) => Promise<Listener>;
-  /** What may wait a moment happens here, together with that of others. */
+  /** Batches non-urgent work with that of other probers. */
   readonly coalescer: Pick<Coalescer, 'add' | 'soon' | 'drop'>;
   readonly spoke: (prober: Prober, presence: Envelope) => void;
-  /** Keeps the verdict, before anything is said under it. */
+  /** Saves the verdict before any presence is signed under it. */
   readonly verdict: (prober: Prober) => Promise<void>;
-  /** Its process was seen gone: nothing is left to speak for. */
+  /** Called when the process is confirmed gone, so there is nothing left to attend. */
   readonly gone: (prober: Prober) => void;
   readonly log: (line: string) => void;
 }
@@ -43,15 +43,18 @@ export interface ProberView {
   readonly state: PresenceState | null;
   readonly epoch: number | null;
   readonly verdict: ProbeVerdict;
-  /** Readings of the newest kind in a row. */
+  /** The number of consecutive readings with the same result as the newest. */
   readonly inARow: number;
   readonly reading: (ProbeReading & { readonly ageMs: number }) | null;
 }
 
-/** Microseconds of CLOCK_MONOTONIC: they rise over every restart within one boot, and activations end with the boot. */
+/**
+ * Sequence numbers are microseconds of CLOCK_MONOTONIC. They keep rising across restarts within one boot, and
+ * activations end at reboot.
+ */
 const MICROSECONDS = 1_000;
 
-/** Speaks for one activation: probes its program in turns and signs what the readings come to. */
+/** Attends one activation: probes its program repeatedly and signs the resulting presence. */
 export class Prober {
   readonly #activation: LoadedActivation;
   readonly #contract: AttendedContract;
@@ -75,11 +78,11 @@ export class Prober {
     this.#health = healthOf(record.verdict);
     this.#epoch = record.epoch;
     this.#quickMs = LIMITS.quickMs[this.#kind];
-    // Everything that may be shown of the program goes through here first (F30).
+    // Load every secret first, so that all output of the program can be redacted (F30).
     for (const name of activation.launch.secrets) activation.secrets.value(name);
     const { observer, target } = activation.launch;
     const log = (line: string): void => parts.log(`${target}: ${line}`);
-    // An observer that comes back hears from all at the same moment.
+    // When the observer reconnects, all probers resend their presence at the same moment.
     const connected = (): void => parts.coalescer.soon(this.#speakAgain);
     this.#link = observer === null ? null : new ObserverLink(observer.socket, parts.machine, connected, log);
   }
@@ -100,7 +103,7 @@ export class Prober {
     this.#later(delayMs);
   }
 
-  /** The epoch is the authority's; a lower one than was granted before is worth nothing (I5). */
+  /** The authority sets the epoch. An epoch lower than one granted before is rejected (I5). */
   grant(epoch: number): 'granted' | 'outdated' {
     if (this.#epoch !== null && epoch < this.#epoch) return 'outdated';
     const waited = this.#waitsForGrant;
@@ -139,7 +142,7 @@ export class Prober {
     return this.#activation.launch.state !== null;
   }
 
-  /** Its launcher waits: there is no program yet that could be looked at. */
+  /** The launcher is still waiting, so there is no program to probe yet. */
   get #waitsForGrant(): boolean {
     return this.#stateful && this.#epoch === null;
   }
@@ -168,7 +171,7 @@ export class Prober {
       fromMs = machine.monotonicMs();
       return lookAt(probing, machine);
     });
-    // A good reading counts after none or a bad one only where the answer is this program's own.
+    // The first good reading, or the first after a bad one, counts only if the response came from this program.
     const isNew = this.#health.run?.good !== true;
     const judged = isNew
       ? await ofItself(finding, probing, (port) => this.#parts.listener(this.#record, port))
@@ -188,7 +191,7 @@ export class Prober {
     else this.#repeat();
   }
 
-  /** While it starts it is looked at soon again; afterwards in its interval. */
+  /** Probe frequently while the program starts, then at its normal interval. */
   #pauseMs(wasGood: boolean): number {
     const { intervalMs } = this.#contract;
     if (this.#health.verdict !== 'unproven' || wasGood) return intervalMs;
@@ -197,7 +200,7 @@ export class Prober {
     return pauseMs;
   }
 
-  /** The newest word once more, where it is due before the next reading. What is `degraded` is left to lapse. */
+  /** Repeats the newest presence if it is due before the next reading. A `degraded` presence is left to expire. */
   #repeat(): void {
     const state = this.#state;
     if (state === null || state === 'degraded') return;
@@ -210,18 +213,21 @@ export class Prober {
     else this.#speak();
   }
 
-  /** What it is now, to whoever knew it: a repeat, or for an observer that can be spoken to anew. */
+  /** Sends the current presence again, as a periodic repeat or after the observer reconnects. */
   readonly #speakAgain = (): void => this.#speak();
 
   #life(): ReturnType<typeof lives> {
     return lives(this.#record.pid, this.#record.startTime);
   }
 
-  /** Signs what it is now. `active` rests on a new good reading: a program that hangs lets its presence lapse. */
+  /**
+   * Signs the current state. `active` requires the latest reading to be good, so the presence of a hung program
+   * expires.
+   */
   #speak(): void {
     const state = this.#state;
     if (this.#stopped || state === null || (state === 'active' && this.#last?.good !== true)) return;
-    // Looked at last of all: nothing is signed for a process that has gone, whoever answers in its place (I5, F12).
+    // Checked last: never sign for a process that has exited, even if another process responds in its place (I5, F12).
     if (this.#life() !== 'yes') return;
     const { launch, keys } = this.#activation;
     this.#parts.coalescer.drop(this.#speakAgain);
@@ -241,7 +247,7 @@ export class Prober {
     this.#parts.spoke(this, envelope);
   }
 
-  /** A verdict names the evidence that it rests on (F5, F11). */
+  /** A verdict names the evidence that it is based on (F5, F11). */
   #detail(state: PresenceState): string {
     if (this.#waitsForGrant) return 'its launcher waits for the grant';
     if (this.#last === null) return 'it has not been probed yet';
@@ -250,7 +256,7 @@ export class Prober {
     return state === 'degraded' ? `bad ${count} times in a row, the last: ${last}` : last;
   }
 
-  /** Secrets go first, and only then is the rest cut, so that no half of one is left (F30). */
+  /** Redacts secrets before truncating, so no partial secret remains (F30). */
   #shown(finding: ProbeResult): ProbeResult {
     const clean = (text: string): string => this.#activation.secrets.redact(text);
     const body = finding.body === null ? null : clean(finding.body).slice(0, LIMITS.shownCharacters).toWellFormed();

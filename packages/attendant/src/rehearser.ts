@@ -11,8 +11,8 @@ import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
 
 /**
- * Runs a program and looks at it until it is good, as the attendant would, and writes what came of it. It signs
- * nothing and speaks to nobody; whoever started it ends both.
+ * Runs a program, probes it as the attendant would until it is healthy, and writes the result. The rehearser signs
+ * nothing and contacts no other component. Its parent stops both processes.
  */
 const probe = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -52,7 +52,7 @@ const ordersSchema = z.strictObject({
 });
 type Orders = z.infer<typeof ordersSchema>;
 
-/** A program is looked at again soon while it starts, later and later up to its interval. */
+/** While a program starts, the pause between probes begins short and grows up to the program's interval. */
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 1_000;
 
@@ -63,7 +63,7 @@ let newest = bad('it has not been probed yet');
 let over = false;
 let isHealthy = false;
 
-// The orders were written just now, and a file's time compares exactly only with that of another file.
+// The orders file was just written. Use its time, because a file's time compares exactly only with another file's.
 const begunMs = statSync(ordersFile).mtimeMs;
 const program = begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
@@ -117,13 +117,13 @@ function howEnded(code: number | null, signal: string | null): string {
   return code === null ? `was ended by ${signal}` : `ended with ${code}`;
 }
 
-/** It may see the whole machine, and a port of it. */
+/** The rehearser may see the whole machine, including the ports of other processes. */
 function listener(port: number): Promise<Listener> {
   const { IDUNN_ACTIVATION: activation = '' } = orders.environment;
   return listenerOf({ pid: program.pid ?? 0, activation }, port);
 }
 
-/** The first verdict is the only one. */
+/** Only the first verdict counts. */
 function end(passed: boolean, last: ProbeResult): void {
   if (over) return;
   over = true;

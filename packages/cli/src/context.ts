@@ -26,7 +26,7 @@ export interface CommonOptions {
   readonly json?: boolean;
 }
 
-/** A command's surroundings: the fleet that it is about, and the daemon of that fleet. */
+/** A command's context: the fleet that it concerns, and that fleet's daemon. */
 export interface Context {
   readonly environment: Environment;
   readonly json: boolean;
@@ -34,15 +34,15 @@ export interface Context {
   readonly located: Located;
   readonly directories: FleetDirectories;
   readonly client: Client;
-  /** With `--host`. The fleet's files are then not on this machine. */
+  /** Set with `--host`. The fleet's files are then not on this machine. */
   readonly server?: SshTunnel;
-  /** With `--socket`. The fleet's files are then not the caller's to read. */
+  /** Set with `--socket`. The caller then may not read the fleet's files. */
   readonly isTenant?: true;
 }
 
 const servers = new WeakMap<Environment, SshTunnel>();
 
-/** From now on, every context of this command is about the server's fleet. */
+/** Makes every later context of this command refer to the server's fleet. */
 export const useServer = (environment: Environment, server: SshTunnel): void => void servers.set(environment, server);
 
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
@@ -66,7 +66,7 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
 
 const sockets = new WeakMap<Environment, Located>();
 
-/** From now on, every context of this command asks over the tenant's socket at `directory`. */
+/** Makes every later context of this command use the tenant's socket at `directory`. */
 export const useSocket = (environment: Environment, socket: Located): void => void sockets.set(environment, socket);
 
 export const isTenant = (environment: Environment): boolean => sockets.has(environment);
@@ -109,13 +109,11 @@ export async function openContext(environment: Environment, options: CommonOptio
   };
 }
 
-/** What a daemon says of a route or a field that came after its version. */
+/** Matches an older daemon's error for a route or field that it does not know. */
 const NOT_UNDERSTOOD = /^(?:there is no (?:GET|POST) \/v1\/|body: Unrecognized key)/;
 const ALIGN_VERSIONS = 'The daemon is of another version than this command. idunn upgrade moves the fleet to this one.';
 
-/**
- * Prints a refusal where its reader looks (JSON on standard output, words on standard error); answers the exit code.
- */
+/** Prints a refusal, as JSON on standard output or as text on standard error. Returns the exit code. */
 export function refuse(environment: Environment, json: boolean, given: DeepReadonly<RefusalAnswer>): number {
   const isNewToDaemon = given.code === 'request-invalid' && NOT_UNDERSTOOD.test(given.reason);
   const refusal = isNewToDaemon ? { ...given, remedy: ALIGN_VERSIONS } : given;
@@ -127,7 +125,7 @@ export function refuse(environment: Environment, json: boolean, given: DeepReado
   return exitOfRefusal(refusal);
 }
 
-/** Runs a command that asks once and shows the answer. */
+/** Runs a command that makes one request and shows the result. */
 export async function show<T>(
   context: Context,
   ask: Promise<Answer<T>>,

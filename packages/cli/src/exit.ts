@@ -9,11 +9,11 @@ export const EXIT = {
   usage: 2,
   /** Refused or rejected: nothing changed. */
   refused: 3,
-  /** Still going. */
+  /** Still in progress. */
   going: 4,
   /** Aborted, cancelled or expired: the incumbent serves. */
   aborted: 5,
-  /** Rolled back after the fence (F18: an outcome of its own). */
+  /** Rolled back after the fence. This is a separate outcome (F18). */
   rolledBack: 6,
 } as const;
 
@@ -39,7 +39,10 @@ export function exitOfOutcome(outcome: OutcomeNameAnswer): number {
   }
 }
 
-/** Codes that are no decision about the request: the daemon could not be had, or what was begun did not get there. */
+/**
+ * Codes that are failures instead of refusals of the request: the daemon was unreachable, or the work began and did not
+ * finish.
+ */
 const FAILURES: ReadonlySet<string> = new Set([
   'adopt-step-failed',
   'api-version-mismatch',

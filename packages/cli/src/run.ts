@@ -10,7 +10,7 @@ import { program } from './program/program.ts';
 import { socketOption } from './program/tenant.ts';
 import { ANSWERED, hostOption } from './remote/program.ts';
 
-/** Runs the words of the command line; answers the exit code. Nothing is done before all of them are checked (F6). */
+/** Runs the command line and returns the exit code. Nothing is done before all arguments are validated (F6). */
 export async function run(environment: Environment): Promise<number> {
   let code: number = EXIT.done;
   const finish = (result: number): void => {
@@ -49,10 +49,13 @@ export async function run(environment: Environment): Promise<number> {
   }
 }
 
-/** A file that the system does not let us read or write is nothing of ours: no trace, but what to do. */
+/** A file that the system refuses to read or write is not a bug in Idunn, so show a remedy instead of a stack trace. */
 const unusable = ({ message }: Error) => refusal('files-unusable', message);
 
-/** `--fleet` names a directory; for a stop, a backup or a restore, with nothing after it, it means the whole fleet. */
+/**
+ * `--fleet` normally names a directory. For a stop, a backup or a restore, `--fleet` without a value means the whole
+ * fleet.
+ */
 export function wholeFleet(argv: readonly string[]): readonly string[] {
   const isStop = argv.some((word, index) => (word === 'freeze' || word === 'hold') && VERBS.has(argv[index + 1] ?? ''));
   const isBackup = argv.some((word) => word === 'backup' || word === 'restore') && !argv.includes('--');
@@ -63,7 +66,7 @@ export function wholeFleet(argv: readonly string[]): readonly string[] {
 }
 const VERBS: ReadonlySet<string> = new Set(['engage', 'clear', 'status']);
 
-/** What commander said of the words, as a refusal for those who read JSON. */
+/** Converts Commander's usage error into a refusal for JSON output. */
 function wrongWords({ code }: CommanderError, said: string): RefusalAnswer {
   const [line = ''] = said.split('\n');
   const reason = code === 'commander.help' ? 'a command is missing' : line.replace(/^error: /, '');

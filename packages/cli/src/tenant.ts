@@ -1,7 +1,10 @@
 import { connect } from 'node:net';
 import { type Answer, answered, type DaemonTunnel, declined } from '@idunn/client';
 
-/** The commands that a tenant may give. The daemon decides; this list only spares the others a look for the fleet. */
+/**
+ * The commands that a tenant may run. The daemon enforces this. The list only saves other commands from searching for
+ * the fleet.
+ */
 export const TENANT_COMMANDS: ReadonlySet<string> = new Set(
   [
     ['up', 'plan', 'rollback', 'release list', 'restart', 'scale', 'down', 'cancel', 'expire'],
@@ -13,7 +16,7 @@ export const TENANT_COMMANDS: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-/** The way to the daemon over a tenant's socket. Its refusals name what a tenant can do about them. */
+/** The connection to the daemon over a tenant's socket. Its refusals have remedies that a tenant can apply. */
 export const tenantSocket = (path: string): DaemonTunnel => ({
   name: path,
   whyDown: () => null,

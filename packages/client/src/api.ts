@@ -1,10 +1,10 @@
-/** The API's version: a client and a daemon that differ refuse one another by name. */
+/** The API's version. A client and a daemon with different versions refuse each other explicitly. */
 export const API_VERSION = 1;
 
-/** The header that every answer carries. */
+/** The header that every response carries. */
 export const API_HEADER = 'idunn-api';
 
-/** The header in which the bridge of `--host` names the restricted ssh key that asks. */
+/** The header in which the `--host` bridge names the restricted ssh key that made the request. */
 export const KEY_HEADER = 'idunn-key';
 
 /** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */
@@ -13,11 +13,11 @@ export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as
 /** File name of the operator's socket in the runtime directory. */
 export const OPERATOR_SOCKET = 'operator.sock';
 
-/** The directory beside the releases that holds a copy of each revocation. */
+/** The directory next to the releases that holds a copy of each revocation. */
 export const REVOCATIONS = '.revoked';
 
-/** Linux keeps a socket's path in 108 bytes, the closing zero included. */
+/** Linux stores a socket's path in 108 bytes, including the terminating zero. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;
 
-/** How a daemon under systemd exits after `idunn fleet down`, so that its unit does not start it again. */
+/** The exit status of a daemon under systemd after `idunn fleet down`, so that its unit does not restart it. */
 export const FLEET_ENDED_STATUS = 79;

@@ -26,7 +26,7 @@ export type LogQuery = {
   readonly replica?: number;
   /** ISO 8601. */
   readonly since?: string;
-  /** Of each process. */
+  /** The number of lines for each process. */
   readonly lines?: number;
   readonly follow?: boolean;
 };
@@ -43,10 +43,10 @@ interface RelayedRequest {
   readonly signal: AbortSignal;
 }
 
-/** The daemon's API. Every answer is a value or a refusal; nothing here throws for what a person can meet. */
+/** The daemon's API. Every call returns a value or a refusal, and none throws for an error that a user can run into. */
 export interface Client extends ReturnType<typeof methodsOver> {}
 
-/** A client of the daemon that listens on `socket`. Opens nothing until it is asked something. */
+/** A client of the daemon that listens on `socket`. Opens no connection until the first call. */
 export const createClient = (socket: DaemonAddress): Client => methodsOver(socket);
 
 function methodsOver(socket: DaemonAddress) {
@@ -210,7 +210,8 @@ function methodsOver(socket: DaemonAddress) {
         path: PAGE_RELAY.path,
         headers: { ...headers, [PAGE_RELAY.header]: `${port}/${session} ${url}` },
         signal,
-        // Node would not frame the body of a GET, and the daemon would read it as a request of the operator's.
+        // Send a body only with POST. Node would not frame the body of a GET, and the daemon would parse it as an
+        // operator's request.
         ...(method === 'POST' && { bytes: process.getBuiltinModule('node:stream').Readable.from([body]) }),
       }),
   };

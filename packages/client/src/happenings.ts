@@ -1,7 +1,7 @@
 import type { HistoryEntryAnswer } from '@idunn/schemas';
 import { runEnd, short } from './words.ts';
 
-/** One thing that happened, out of all the entries about it. */
+/** One thing that happened, summarized from all the history entries about it. */
 export interface Happening {
   /** When it began. */
   readonly at: string;
@@ -9,7 +9,7 @@ export interface Happening {
   readonly what: string;
   readonly who: string;
   readonly outcome: string;
-  /** The outcome without its duration, where it has one: runs that differ only in that are equal. */
+  /** The outcome without its duration, if it has one. Runs that differ only in duration count as equal. */
   readonly plainOutcome?: string;
   readonly why: string;
   readonly transaction: string | null;
@@ -23,18 +23,20 @@ const objectIn = (value: unknown): Body => (typeof value === 'object' && value !
 const bodyOf = (entry: HistoryEntryAnswer | undefined): Body => objectIn(entry?.body);
 const text = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '');
 const words = (...all: readonly string[]): string => all.filter((word) => word !== '').join(' ');
-/** A refusal is entered whole, or by its code. */
+/** An entry holds either the whole refusal or just its code. */
 const codeIn = ({ refusal }: Body): string => text(refusal) || text(objectIn(refusal)['code']);
 const withCode = (outcome: string, code: string): string => (code === '' ? outcome : `${outcome}: ${code}`);
 
-/** Steps of something that has a line already. */
+/** Steps of something that already has a line. */
 const STEPS = /^(?:transaction\.|target\.admitted$|continuity\.waiting$)/;
-/** Entries that end what an earlier one began. */
+/** Entries that close what an earlier entry opened. */
 const ENDS = /^(?:exec\.ended|incident\.closed)$/;
 /** Entries whose actor is the bare name of a file's owner. */
 const OWNED = /^(?:freeze|hold)\.(?:engaged|cleared)$/;
 
-/** What happened, oldest first, out of entries that come newest first. What began before the entries is left out. */
+/**
+ * Summarizes entries, given newest first, as happenings, oldest first. Omits anything that began before the entries.
+ */
 export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
   const groups = Map.groupBy(entries.toReversed(), keyOf);
   const all = [...groups.values()].flatMap(([first, ...rest]) => {
@@ -49,16 +51,22 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
   return folded(all);
 }
 
-/** The daemon writes the fleet's own file for a session, and names it there. A steward could write any name. */
+/**
+ * For a page session, the daemon writes the fleet's own file and names the session in it. A steward's file could
+ * contain any name.
+ */
 function whoStopped(entry: HistoryEntryAnswer): string {
   const { by, steward } = bodyOf(entry);
   return steward === null && /\/page(?::|$)/.test(text(by)) ? text(by) : `user:${entry.actor}`;
 }
 
-/** Who acts without being asked. */
+/** Actors that act automatically. */
 const ROUTINE: ReadonlySet<string> = new Set(['idunn', 'schedule']);
 
-/** A job of every minute must not push out what people did: between two other lines, equal routine is one line. */
+/**
+ * Merges equal routine happenings between two other lines into one line, so that a frequent job does not push out what
+ * users did.
+ */
 function folded(all: readonly Happening[]): readonly Happening[] {
   const lines = new Map<string, { readonly last: Happening; readonly times: number }>();
   let stretch = 0;
@@ -75,7 +83,7 @@ function folded(all: readonly Happening[]): readonly Happening[] {
   );
 }
 
-/** Entries with one key are about one thing. */
+/** Entries with the same key belong to the same happening. */
 function keyOf(entry: HistoryEntryAnswer): string {
   const { transaction, run, incident, request } = bodyOf(entry);
   const begins = entry.kind === 'continuity.restart' || (entry.kind === 'command.accepted' && !isWithdrawal(request));
@@ -86,7 +94,7 @@ function keyOf(entry: HistoryEntryAnswer): string {
 /** A request about a transaction that another request began. */
 const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(request) || 'verb' in objectIn(request);
 
-/** Of a rollout, only Idunn's own verdicts have a line. An operator's word has one as a command. */
+/** For a rollout, only Idunn's own verdicts get a line. An operator's action already has one as a command. */
 function isQuiet(entry: HistoryEntryAnswer): boolean {
   const { verdict, by } = objectIn(bodyOf(entry)['decision']);
   return (
@@ -138,7 +146,7 @@ function tell(entries: Entries): Told {
     case 'continuity.deferred':
       return { what: 'restart', outcome: withCode('deferred', text(body['code'])) };
     default: {
-      // Any NOUN.VERB has a line, also one that a newer daemon wrote.
+      // Any NOUN.VERB gets a line, even one that a newer daemon wrote.
       const [noun = '', verb = ''] = last.kind.split('.');
       const end = bodyOf(last);
       const what = words(noun, NAMES.map((name) => short(text(body[name]))).find((name) => name !== '') ?? '');
@@ -176,7 +184,7 @@ function regionOf(step: string, body: Body): Told {
   }
 }
 
-/** Fields that say which one of its kind a thing is. */
+/** Fields that identify a thing among others of its kind. */
 const NAMES = ['name', 'commit'] as const;
 
 const CAUSES: Body = {
@@ -187,10 +195,10 @@ const CAUSES: Body = {
   stranded: 'it served without an admission',
 };
 
-/** Requests that are about a commit. Beside a restore, one would be read as that of the backup. */
+/** Requests that concern a commit. Next to a restore, a commit would be mistaken for the backup's. */
 const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arrive', 'replicate']);
 
-/** Outcomes that name the commit which goes on serving, not the one that was tried. */
+/** Outcomes that name the commit which keeps serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
 function transactionOf(entries: Entries): Told {
@@ -219,7 +227,7 @@ function transactionOf(entries: Entries): Told {
   };
 }
 
-/** A run that was made up has an entry for each attempt. */
+/** A retried run has an entry for each attempt. */
 function jobOf(entries: Entries): Told {
   const first = bodyOf(entries[0]);
   const ends = entries.filter(({ kind }) => kind === 'job.ended').map(bodyOf);

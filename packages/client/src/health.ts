@@ -2,9 +2,9 @@ import type { IncarnationStatus, TargetHealth, TargetStatus } from '@idunn/schem
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { isInStages, isOutOfSight } from './words.ts';
 
-/** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */
+/** A target's health in one word. Never-run, unknown, waiting and healthy are always kept distinct (I4, I10). */
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
-  // Even a report that is still fresh says nothing of what has happened since.
+  // Even a report that is still fresh does not show what has happened since.
   if (isOutOfSight(target)) return 'unknown';
   const { replicas, admitted } = target;
   const health = healthOfFirst(target);
@@ -15,7 +15,7 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
   if (serving.length === 0) return health === 'healthy' ? 'unhealthy' : health;
   const isPartial = serving.some((one) => one.admitted?.companions?.some(({ state }) => state !== 'running'));
   const disagrees = target.incarnations.some(({ disagreements }) => disagreements.length > 0);
-  // As after a restore of records from before it was started.
+  // The route has an unrecorded member, such as after restoring records from before it started.
   const hasStranger = (target.route?.members.length ?? 0) > replicas.wanted;
   return isWhole && !isPartial && !disagrees && !hasStranger ? health : 'degraded';
 }
@@ -23,7 +23,7 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
 function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   const { staged, ...rest } = target;
   if (staged !== undefined && isInStages(staged)) {
-    // Stages may last for days, and must not hide that the incumbent is ill.
+    // Stages may last for days, and must not hide an unhealthy incumbent.
     const own = healthOfFirst({ ...rest, transaction: null });
     if (own !== 'healthy') return own;
     return staged.state === 'paused' || target.freezes.length > 0 ? 'waiting' : 'deploying';
@@ -40,7 +40,7 @@ function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): Targ
   return presentHealth(current, isPartial || target.incidents.length > 0);
 }
 
-/** What clients get counts: the answer of the route, or the link where another server reads it. */
+/** Judges by what clients get: the route's response, or the link if another server reads it. */
 function staticHealth(site: DeepReadonly<NonNullable<TargetStatus['static']>>, incident: boolean): TargetHealth {
   const seen = site.served ?? site.linked;
   if (seen.state === 'unknown') return 'unknown';

@@ -1,6 +1,7 @@
 /**
- * The daemon's sentences by which the command tells stages and ordinary waits apart. Events have no codes for them, so
- * `tests/house/sentences.test.ts` holds each pattern against what the decisions really say.
+ * Patterns for the daemon's messages, which the CLI uses to recognize stages and ordinary waits. Events have no codes
+ * for these, so `tests/house/sentences.test.ts` checks each pattern against the messages that the decisions really
+ * produce.
  */
 export const SENTENCES = {
   /** `what` of a wait. */
@@ -20,7 +21,7 @@ export const SENTENCES = {
     observerStart: /^the observer: it is not admitted yet$/,
     rolloutStage: / stage \d+/,
   },
-  /** `remedy` of a wait that needs nobody. */
+  /** `remedy` of a wait that needs no operator action. */
   endsAlone: {
     byItself: /^it ends by itself/,
     cut: /^they are cut at the deadline/,

@@ -1,7 +1,7 @@
 import type { StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 
-/** A duration for people: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
+/** A human-readable duration: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1_000) return `${Math.round(ms)} ms`;
@@ -12,7 +12,7 @@ export function duration(ms: number): string {
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
-/** A size for people: `812 bytes`, `3.4 MiB`. */
+/** A human-readable size: `812 bytes`, `3.4 MiB`. */
 export function bytes(count: number): string {
   const power = count < 1_024 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
   const value = count / 1_024 ** power;
@@ -43,7 +43,7 @@ export function short(id: string): string {
 
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** The known word that was probably meant; `null` when none is near. */
+/** Returns the known word that the user probably meant, or `null` if none is close. */
 export function nearest(word: string, known: readonly string[]): string | null {
   const limit = Math.max(1, Math.floor(word.length / 3));
   const [best] = known
@@ -81,16 +81,18 @@ export function runEnd(run: { outcome: string; durationMs: number | null; detail
   return `${run.outcome}${took}${run.outcome === 'succeeded' ? '' : ` (${run.detail})`}`;
 }
 
-/** A text with its digests and commits cut short. The id of an activation stays whole: commands take it. */
+/**
+ * Shortens the digests and commits in a text. Activation ids stay complete, because commands take them as arguments.
+ */
 export const abridged = (text: string): string => text.replaceAll(/([0-9a-f]{8})[0-9a-f]{32,}/g, '$1…');
 
 type Rules = StagedStatus['rules'];
 
-/** Whole seconds, without what is zero: `10 min`, `6 min 10 s`. */
+/** A duration in whole seconds, without zero parts: `10 min`, `6 min 10 s`. */
 export const span = (ms: number): string =>
   ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
 
-/** Rounded down, so that one bad answer never reads as 100 %. */
+/** Rounds down, so a single bad response never shows as 100 %. */
 export const percent = (part: number): string => `${Math.floor(part * 10_000 + 1e-6) / 100} %`;
 
 export function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string {
@@ -110,7 +112,7 @@ export function stageText(rollout: StagedStatus): string {
   return `${where}: ${share} % of ${unitOf(shareOf, rules)}${state === 'observing' ? time : `, ${state}`}`;
 }
 
-/** What lets a stage pass. */
+/** Describes the conditions for a stage to pass. */
 export function passRules({ minRequests, pass }: Rules, shareOf: StagedStatus['shareOf']): string {
   if (pass === null || shareOf === 'connections' || shareOf === 'none') return 'idunn rollout advance';
   const rule = (value: number | null, text: (value: number) => string): string[] =>
@@ -130,7 +132,7 @@ export function silence(since: string, nowMs: number): string {
   return ms < 7_200_000 ? span(ms) : ago(since, nowMs).replace(' ago', '');
 }
 
-/** Whether something of a target may run on a machine that Idunn cannot see. */
+/** Whether a process of the target may be running on a machine that Idunn cannot observe. */
 export function isOutOfSight({ machine, admitted, static: site, transaction, incidents }: Sighted): boolean {
   if (machine === undefined || (admitted ?? site ?? transaction) === null) return false;
   // The engine notices an unanswered call before the connection counts as lost.

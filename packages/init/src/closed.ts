@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 
 const OTHERS_PASS = 0o001;
 
-/** The highest directory on a path that other users cannot pass through, such as `/root`; `null` if there is none. */
+/** The highest directory on a path that other users cannot traverse, such as `/root`. `null` if there is none. */
 export async function closedDirectory(path: string): Promise<string | null> {
   const above = dirname(path) === path ? null : await closedDirectory(dirname(path));
   if (above !== null) return above;

@@ -1,11 +1,11 @@
-/** A text of the repository that guesses may rest on. */
+/** A file of the repository that guesses may be based on. */
 export interface SourceText {
-  /** From the directory that is looked at, with slashes. */
+  /** Relative to the inspected directory, with forward slashes. */
   readonly path: string;
   readonly text: string;
 }
 
-/** What package.json may say; nothing of it is certain. */
+/** The fields that package.json may have. None of them is guaranteed. */
 export interface Manifest {
   readonly name?: unknown;
   readonly main?: unknown;
@@ -18,59 +18,65 @@ export interface Manifest {
   readonly devDependencies?: Readonly<Record<string, unknown>>;
 }
 
-/** A package of a workspace, by its directory from the one that is looked at. */
+/** A workspace package. Its path is relative to the inspected directory. */
 export interface WorkspacePackage {
   readonly path: string;
   readonly manifest: Manifest;
 }
 
-/** The workspace of npm, Yarn or pnpm that the directory which is looked at is a package of. */
+/** The npm, Yarn or pnpm workspace that the inspected directory belongs to. */
 export interface Workspace {
   readonly root: WorkspacePackage;
-  /** The directory that is looked at, from the root. */
+  /** The inspected directory, relative to the root. */
   readonly member: string;
   /** Names of the files that Git tracks in the root. */
   readonly rootFiles: readonly string[];
-  /** The workspace's other packages that it needs, each after those that it needs itself. */
+  /** The other workspace packages that it needs, each after its own dependencies. */
   readonly needed: readonly (WorkspacePackage & { readonly atRunTime: boolean })[];
 }
 
-/** Everything that `init` knows of a repository and of the machine. Read once; every guess is pure. */
+/**
+ * Everything that `init` knows about a repository and the machine. It is read once, so every guess is a pure function.
+ */
 export interface Facts {
   /** The work tree's top directory, absolute. */
   readonly repository: string;
-  /** The directory that is looked at, from the top; empty for the top itself. */
+  /** The inspected directory, relative to the top. Empty for the top itself. */
   readonly prefix: string;
   readonly commit: string;
   /** Fully qualified, e.g. `refs/heads/main`. */
   readonly ref: string;
-  /** The https or ssh origin of the repository, without a password, for the comment beside ours; or `null`. */
+  /**
+   * The repository's https or ssh origin without a password, for a comment next to the binding's origin. May be `null`.
+   */
   readonly remote: string | null;
-  /** Paths that Git tracks, from the directory that is looked at. */
+  /** Paths that Git tracks, relative to the inspected directory. */
   readonly tracked: readonly string[];
-  /** Files that lie there untracked, which are data rather than source: databases above all. */
+  /** Untracked files that are data instead of source, mainly databases. */
   readonly untracked: readonly string[];
   /** Tracked files that differ from the commit. */
   readonly changed?: readonly string[];
-  /** Those of the tracked files that were read: manifests and sources, within named limits. */
+  /** The tracked files that were read: manifests and sources, within named limits. */
   readonly texts: readonly SourceText[];
-  /** Left out where it is no package of one, or has a lockfile of its own. */
+  /** Omitted if the directory is not a workspace package, or has its own lockfile. */
   readonly workspace?: Workspace;
-  /** Programs of this machine by name, shims followed, absolute; `null` for one that was not found. */
+  /**
+   * This machine's programs by name, as absolute paths with shims resolved. `null` for a program that was not found.
+   */
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
-  /** Of `programs.python3`, such as `3.11.2`. */
+  /** The version of `programs.python3`, such as `3.11.2`. */
   readonly pythonVersion?: string;
   /** The installation of `programs.node`, if it has the headers that native packages are compiled with. */
   readonly nodeDirectory?: string;
-  /** How programs of this machine reach the network, as its variables say. */
+  /** This machine's network settings, from its environment variables. */
   readonly network: readonly (readonly [name: string, value: string])[];
-  /** The machine's container engine. Left out where the repository has no use for one. */
+  /** The machine's container engine. Omitted if the repository does not need one. */
   readonly engine?: { readonly socket: string; readonly answers: boolean };
-  /** Whether the end of a whole process tree can be proven here. */
+  /** Whether the exit of a whole process tree can be proven on this machine. */
   readonly controlGroups: boolean;
-  /** The program will be root, which a migration never is. */
+  /** The program will run as root, which a migration never does. */
   readonly runsAsRoot?: boolean;
 }
 
@@ -83,7 +89,7 @@ export const isTracked = ({ tracked }: Facts, path: string): boolean => tracked.
 export const firstTracked = (facts: Facts, paths: readonly string[]): string | null =>
   paths.find((path) => isTracked(facts, path)) ?? null;
 
-/** Sources of the program itself: tests and what is not code left out. */
+/** The program's own source files, excluding tests and non-code files. */
 export const sources = ({ texts }: Facts): readonly SourceText[] =>
   texts.filter(({ path, text }) => (CODE.test(path) || text.startsWith('#!')) && !TESTS.test(path));
 
@@ -94,7 +100,7 @@ export const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs|sh)$/;
 const TESTS =
   /(?:^|\/)(?:tests?|__tests__|testing|spec|deployment)\/|[._-](?:test|spec)\.|(?:^|\/)test_|_test\.(?:py|go)$/;
 
-/** Where the first match of a pattern stands, as `file:line` with the match; `null` when nothing matches. */
+/** The first match of a pattern, with its position as `file:line`. `null` if nothing matches. */
 export function evidence(
   texts: readonly SourceText[],
   pattern: RegExp,
@@ -109,6 +115,6 @@ export function evidence(
 export const placeOf = (path: string, text: string, index: number): string =>
   `${path}:${text.slice(0, index).split('\n').length}`;
 
-/** One pattern out of several, each of which sees lines. */
+/** Combines several patterns into one multiline pattern. */
 export const anyOf = (...patterns: readonly RegExp[]): RegExp =>
   new RegExp(patterns.map(({ source }) => source).join('|'), 'm');

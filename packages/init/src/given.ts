@@ -9,10 +9,13 @@ interface Given {
   readonly doubts: readonly Doubt[];
 }
 
-/** Servers of files and of built pages, which keep nothing. */
+/** Static file and page servers, which store nothing. */
 const KEEPS_NOTHING = /^(?:http-server|serve|sirv|next|nuxt|astro|vite)$/;
 
-/** What a program that a package brought is told: its sources are not here, and most servers take port and home so. */
+/**
+ * The variables assumed for a program that comes from a package. Its sources are not available, and most servers read
+ * PORT and HOME.
+ */
 export function usuallyRead({ brought }: ProposedLaunch): readonly ReadVariable[] {
   if (brought === null) return [];
   const where = `${brought}, as by most servers`;
@@ -20,7 +23,7 @@ export function usuallyRead({ brought }: ProposedLaunch): readonly ReadVariable[
   return [{ name: 'PORT', where, fallback: null, purpose: 'port' }, ...(KEEPS_NOTHING.test(brought) ? [] : [home])];
 }
 
-/** Gives the variables that the program reads their slots, and says which ones are left to a person. */
+/** Assigns slots to the variables that the program reads, and lists those left to the user. */
 export function give(variables: readonly ReadVariable[], launch: ProposedLaunch, stores: readonly Store[]): Given {
   const given: Variable[] = [];
   const open: Proposal['open'][number][] = [];
@@ -69,7 +72,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
   return { variables: given, open, guesses, doubts };
 }
 
-/** What the program needs to be told and nothing tells it. */
+/** Doubts about values that the program needs but does not receive. */
 export function unreached(
   launch: ProposedLaunch,
   variables: readonly Variable[],

@@ -1,15 +1,15 @@
 export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
 
-/** A literal word, or a slot that Idunn fills. */
+/** A literal argument, or a slot that Idunn fills. */
 export type ProposedArgument = string | { readonly slot: string };
 
-/** What was decided, and what it rests on. */
+/** A decision, and the evidence for it. */
 export interface Guess {
   readonly what: string;
   readonly because: string;
 }
 
-/** What could not be told, and what a person should do about it. */
+/** Something that could not be determined, and what the user should do about it. */
 export interface Doubt {
   readonly what: string;
   readonly remedy: string;
@@ -18,19 +18,19 @@ export interface Doubt {
 export interface BuildStep {
   readonly id: string;
   readonly stage: 'build' | 'test';
-  /** The first is the name of a program of this machine. */
+  /** The first element is the name of a program on this machine. */
   readonly argv: readonly [string, ...string[]];
-  /** From the directory that is looked at; left out: that one. */
+  /** Relative to the inspected directory, which is also the default. */
   readonly cwd?: string;
   readonly timeoutMs: number;
-  /** Paths from the directory that is looked at. */
+  /** Paths are relative to the inspected directory. */
   readonly cache?: { readonly inputs: readonly string[]; readonly outputs: readonly string[] };
 }
 
 export interface Store {
   readonly id: string;
   readonly kind: 'sqlite' | 'files';
-  /** From the state's directory. */
+  /** Relative to the state's directory. */
   readonly path: string;
   /** Where it appears in the app's directory. */
   readonly mount?: string;
@@ -41,14 +41,14 @@ export interface ProposedCapability {
   readonly schema: string;
 }
 
-/** `tcp`: it speaks a protocol that Idunn passes on as it is, and is well while it accepts connections. */
+/** `tcp`: Idunn forwards the program's protocol unchanged, and the program is healthy while it accepts connections. */
 export type ProposedHealth =
   | {
       readonly kind: 'idunn' | 'http';
       readonly path: string;
-      /** Whom its framework insists on being asked for. */
+      /** The host name that its framework requires in requests. */
       readonly host?: string;
-      /** The answers that are healthy; left out: only 200. */
+      /** The statuses that count as healthy. Defaults to only 200. */
       readonly status?: readonly number[];
     }
   | { readonly kind: 'tcp' };
@@ -56,32 +56,32 @@ export type ProposedHealth =
 export interface Variable {
   readonly name: string;
   readonly value: ProposedArgument;
-  /** Why it is given, for the comment beside it. */
+  /** Why it is set, for the comment next to it. */
   readonly why: string;
-  /** The binding names the stored secret of this name in place of the value. */
+  /** The binding refers to the stored secret of this name instead of holding the value. */
   readonly isSecret?: boolean;
   /** The secret gets a random value, unless it has one. */
   readonly isGenerated?: boolean;
 }
 
-/** A packaged file, and who runs it. */
+/** A packaged file, and the interpreter that runs it. */
 export interface Packaged {
   /** `null` for an artifact that is one file. */
   readonly path: string | null;
   /** `null` for an executable. */
   readonly interpreter: string | null;
-  /** What the interpreter is told in place of the file. */
+  /** The module name that the interpreter gets instead of the file. */
   readonly module?: string;
 }
 
 /** `[service]` of a recipe. */
 export interface ProposedService extends Packaged {
   readonly artifact: string;
-  /** Its working directory in the artifact; left out: the top. */
+  /** Its working directory in the artifact. Defaults to the top. */
   readonly cwd?: string;
-  /** The interpreter's own words. */
+  /** The interpreter's own options. */
   readonly interpreterArgs?: readonly string[];
-  /** What a start script turns into. */
+  /** The program that a start script becomes through `exec`. */
   readonly becomes?: Packaged;
   /** Directories of the artifact that are writable, and vanish with the process. */
   readonly scratch?: readonly string[];
@@ -94,7 +94,7 @@ export interface ProposedProcess {
   readonly args: readonly ProposedArgument[];
 }
 
-/** How the program is built and started, as its kind of repository shows it. */
+/** How the program is built and started, as inferred from the kind of repository. */
 export interface ProposedLaunch {
   readonly kind: 'node' | 'python' | 'go' | 'words' | 'dockerfile';
   readonly name: string;
@@ -109,13 +109,13 @@ export interface ProposedLaunch {
   readonly variables: readonly Variable[];
   /** What shows that it runs as several processes; `null`: nothing does. */
   readonly several: string | null;
-  /** A package's program, where the repository itself holds none. */
+  /** The program that a package provides, if the repository itself has none. */
   readonly brought: string | null;
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }
 
-/** An image that is built from a Dockerfile. Paths are from the directory that is looked at. */
+/** An image that is built from a Dockerfile. Paths are relative to the inspected directory. */
 export interface ProposedImage {
   readonly dockerfile: string;
   readonly context: string;
@@ -123,14 +123,14 @@ export interface ProposedImage {
   readonly args: Readonly<Record<string, string>>;
   readonly entrypoint?: readonly string[];
   readonly port: number;
-  /** Those of its base images. */
+  /** The registries of its base images. */
   readonly registries: readonly string[];
 }
 
-/** Everything that the two files say. */
+/** The content of the recipe and the binding. */
 export interface Proposal extends ProposedLaunch {
   readonly target: string;
-  /** In place of artifacts and a packaged program. */
+  /** Replaces the artifacts and the packaged program. */
   readonly image?: ProposedImage;
   readonly processes: readonly ProposedProcess[];
   /** Runs in every deployment. */
@@ -139,15 +139,15 @@ export interface Proposal extends ProposedLaunch {
   readonly stores: readonly Store[];
   readonly schema: string;
   readonly capabilities: readonly ProposedCapability[];
-  /** Variables that the program reads and that were given no value: for a comment in the binding. */
+  /** Variables that the program reads and that got no value. Listed in a comment in the binding. */
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** The binding says that the program never starts another process. */
   readonly singleProcess: boolean;
-  /** Who migrates its state for each release: Django's command, or the program when it starts. */
+  /** What migrates its state for each release: Django's command, or the program at startup. */
   readonly migrations?: 'django' | 'own';
 }
 
-/** The same for a static release. */
+/** The proposal for a static release. */
 export interface ProposedSite
   extends Pick<Proposal, 'target' | 'steps' | 'buildVariables' | 'registries' | 'artifacts' | 'guesses' | 'doubts'> {
   readonly kind: 'static';
@@ -156,21 +156,21 @@ export interface ProposedSite
 
 export type AnyProposal = Proposal | ProposedSite;
 
-/** What the person said on the command line, in place of a guess. */
+/** The user's command-line choices, which replace guesses. */
 export interface Wishes {
   readonly target: string | null;
   readonly health: string | null;
   readonly tcp: boolean;
   readonly stores: readonly Store[];
   readonly embedded: boolean;
-  /** The path prefixes that the route takes off. */
+  /** The path prefixes that the route strips. */
   readonly stripped?: readonly string[];
   /** The host names under which it is served. */
   readonly domains?: readonly string[];
-  /** A running service moves in, and gets no migration. */
+  /** A running service is being adopted, and gets no migration. */
   readonly asItIs?: boolean;
-  /** Left out: the Dockerfile, if there is one and an engine answers. */
+  /** Defaults to the Dockerfile, if there is one and a container engine responds. */
   readonly builder?: 'dockerfile' | 'stack' | undefined;
-  /** The words after `--`. */
+  /** The arguments after `--`. */
   readonly start: readonly string[];
 }

@@ -21,11 +21,11 @@ import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunc
 import { stackOf } from './stacks/index.ts';
 import { storesOf } from './stores.ts';
 
-/** The image of the repository's Dockerfile, or what its stack shows. */
+/** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export const proposeAny = (facts: Facts, wishes: Wishes): Answer<AnyProposal> =>
   chooseBuilder(facts, wishes, wishes.target ?? targetName(nameOf(facts), facts), proposeByStack(facts, wishes));
 
-/** A static release where the repository is a site of files and nothing was asked that only a service has. */
+/** Proposes a static release if the repository is a static site and no service-only option was given. */
 function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const service = propose(facts, wishes);
   const { start, stores, health, tcp, embedded } = wishes;
@@ -67,19 +67,19 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       ? { ...known, guesses: [] }
       : withWrittenDirectories(facts, known, wishes.stores.length === 0);
   if (wishes.stores.length === 0) {
-    // Without a store, the findings say that none was found.
+    // The earlier guesses say that no store was found, which no longer holds.
     const isOutdated = known.stores.length === 0 && stores.length > 0;
     guesses.push(...(isOutdated ? [] : kept.guesses));
     const open = 'doubts' in kept ? kept.doubts : [];
     doubts.push(...open.filter(({ what }) => stores.length === known.stores.length || !NO_STORE.test(what)));
   }
   guesses.push(...written.guesses);
-  // A program that embeds the workload package is told port and state by it.
+  // A program that embeds the workload package gets its port and state from that package.
   const given = give(told ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
   guesses.push(...given.guesses);
   const all = [...launch.variables, ...given.variables];
   const port = told || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
-  // A Procfile promises that its program reads PORT, and so does a framework.
+  // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || procfileEntry(facts, 'web') !== null;
   const reached = [...given.variables, ...(readsPort ? port : [])];
   doubts.push(...given.doubts, ...(told ? [] : unreached(launch, reached, stores)));
@@ -136,10 +136,10 @@ const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'w
 function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes): MergedSettings {
   const frameworks = frameworksOf(facts).filter((one) => one.language === language);
   const settings = settingsOf(frameworks, facts, wishes);
-  // A running service that moves in brings its own variables, secrets and state.
+  // An adopted service brings its own variables, secrets and state.
   if (wishes.asItIs === true) return { ...settings, variables: [], generatedSecrets: [], stores: [] };
   if (wishes.stores.length === 0) return settings;
-  // The user's stores replace the framework's, so its variables must not name those.
+  // The user's stores replace the framework's, so the framework's variables must not refer to the replaced ones.
   const isLost = (variable: Variable): boolean => {
     const id = storeNamedBy(variable);
     return id !== undefined && !wishes.stores.some((store) => store.id === id);

@@ -11,7 +11,7 @@ import { STACKS } from './stacks/index.ts';
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
-/** What steps and start scripts of common kinds are run by. */
+/** Programs that commonly run steps and start scripts. */
 const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash'];
 const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 
@@ -36,7 +36,7 @@ export async function readMachine(
     ...found,
     ...(hasHeaders ? { nodeDirectory } : {}),
     ...(pythonVersion === undefined ? {} : { pythonVersion }),
-    // What has a password in it belongs into no file of the fleet.
+    // A value that contains a password must not end up in any of the fleet's files.
     network: NETWORK_VARIABLES.flatMap((name) => {
       const value = variable(name) ?? '';
       return value === '' || value.includes('@') ? [] : [[name, value] as const];
@@ -44,19 +44,19 @@ export async function readMachine(
   };
 }
 
-/** How an interpreter says which file it really is: one on the path may be a shim that a version manager put there. */
+/** Arguments that make an interpreter print its real path. The one on the PATH may be a version manager's shim. */
 const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
   node: ['-p', 'process.execPath'],
-  // The proxy of rustup finds its toolchains in HOME, and a step has an empty one.
+  // The rustup proxy finds its toolchains in HOME, and a step's HOME is empty.
   cargo: ['which', 'cargo'],
   ruby: ['-e', 'print RbConfig.ruby'],
   python3: ['-c', 'import os, sys; print(os.path.realpath(sys.executable))'],
 };
 
-/** Only steps start these, and a step is let into a closed directory. */
+/** Only steps run these, and a step is given access to a closed directory. */
 const COMPILERS = ['cargo', 'go', 'hugo'];
 
-/** Under root, services run as other users. So root takes the first program on the path that those can reach. */
+/** Under root, services run as other users. So root takes the first program on the PATH that those users can reach. */
 async function findPrograms(
   names: readonly string[],
   path: string | undefined,
@@ -105,7 +105,7 @@ async function ownFile(name: string, file: string): Promise<string> {
 export const stateRootOf = (fleet: string, target: string): string =>
   fleet === '/etc/idunn' ? `/srv/${target}` : join(fleet, 'data', target);
 
-/** The first port that no binding of the fleet names and nobody listens on. */
+/** Returns the first port that no binding of the fleet uses and no process listens on. */
 export async function freePort(bindings: string): Promise<number> {
   const names = (await readdir(bindings).catch(() => [])).filter((name) => name.endsWith('.toml'));
   const texts = await Promise.all(names.map((name) => readTextFile(join(bindings, name))));

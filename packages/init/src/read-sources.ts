@@ -7,7 +7,7 @@ import { STACKS } from './stacks/index.ts';
 import { LOCKFILES } from './stacks/node/managers.ts';
 import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 
-/** Limits of what is read: enough to see how a program is started, never a whole monorepo. */
+/** Read limits. They are enough to see how a program starts, and prevent reading a whole monorepo. */
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
@@ -17,9 +17,9 @@ const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\/
 /** A work tree or a commit, seen from the program's directory. */
 export interface ProgramTree extends Pick<Facts, 'prefix' | 'tracked'> {
   readonly executable: readonly string[];
-  /** Every path, from the top. */
+  /** All paths, relative to the repository root. */
   readonly everything: () => Promise<readonly string[]>;
-  /** A file by its path from the top; `null` if it is none, or larger than the limit. */
+  /** Reads a file by its path from the repository root. Returns `null` if it is not a file or exceeds the limit. */
   readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;
 }
 
@@ -46,7 +46,7 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   };
 }
 
-/** The files of the packages that the program runs with, from its own directory. */
+/** The files of the workspace packages that the program needs at run time, relative to the program's directory. */
 const sharedFiles = ({ needed }: Workspace, prefix: string, everything: readonly string[]): readonly string[] =>
   needed
     .filter(({ atRunTime }) => atRunTime)
@@ -68,7 +68,7 @@ async function readTexts(
     if (source === null) continue;
     bytes += source.length;
     const decoded = decodeText(source);
-    // Guesses rest on words that are the same in most encodings, so a source in an old one still says enough.
+    // Guesses use keywords that are the same in most encodings, so a file in a legacy encoding is still useful.
     texts.push({ path: file, text: 'fault' in decoded ? source.toString('utf8') : decoded.text });
   }
   return texts;

@@ -2,8 +2,8 @@ import { dirname } from 'node:path';
 import type { Facts } from './facts.ts';
 
 /**
- * Where scripts look for programs. The directory of what runs the program comes first, so that a step builds for the
- * very Node or Python that it is started with, whatever else the machine has.
+ * The `PATH` for scripts. The interpreter's directory comes first, so a step builds for the same Node or Python that
+ * will run the program, even if the machine has others.
  */
 export function searchPath({ programs }: Facts, names: readonly (string | null | undefined)[]): string {
   const found = names.flatMap((name) => programs[name ?? ''] ?? []);

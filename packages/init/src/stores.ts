@@ -4,7 +4,7 @@ import type { ReadVariable } from './guess/environment.ts';
 import { existingData, type GuessedState, guessStores } from './guess/state.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from './guess/state-signs.ts';
 
-/** A framework knows its own stores. The program may be told of further directories. */
+/** A framework defines its own stores. Environment variables may give the program additional directories. */
 export function storesOf(
   facts: Facts,
   { stores, knowsState, variables: known }: MergedSettings,

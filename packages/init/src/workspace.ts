@@ -4,7 +4,10 @@ import type { Manifest, SourceText, Workspace, WorkspacePackage } from './facts.
 
 export const WORKSPACE_FILES = /(?:^|\/)(?:package\.json|pnpm-workspace\.yaml)$/;
 
-/** `prefix`, `tracked` and the paths of `texts` begin at the work tree's top. The nearest workspace counts. */
+/**
+ * `prefix`, `tracked` and the paths of `texts` are relative to the work tree's root. The nearest enclosing workspace is
+ * used.
+ */
 export function findWorkspace(
   prefix: string,
   tracked: readonly string[],

@@ -13,7 +13,7 @@ export function canonicalJson(value: unknown): string {
   return text;
 }
 
-/** The first part that JSON cannot carry, and where it is. */
+/** Returns the first part that JSON cannot represent, and its path. */
 function lossIn(value: unknown): { readonly at: string; readonly why: string } | null {
   switch (typeof value) {
     case 'string':

@@ -11,7 +11,7 @@ export interface Clock {
   readonly bootId: string;
 }
 
-/** A moment that a later process can still measure from, as long as the machine did not restart. */
+/** A point in time that a later process can measure from, as long as the machine has not rebooted. */
 export interface Moment {
   readonly wallMs: number;
   readonly monotonicMs: number;
@@ -31,7 +31,7 @@ export function elapsedMs(clock: Clock, from: Moment): number | null {
 
 /** Timers as a port, so that the simulator owns time. */
 export interface Timers {
-  /** Calls `fire` once after `delayMs`; the returned function withdraws it. */
+  /** Calls `fire` once after `delayMs`. The returned function cancels the timer. */
   after(delayMs: number, fire: () => void): () => void;
 }
 
@@ -41,7 +41,7 @@ export interface Ids {
   fresh(prefix: string): string;
 }
 
-/** A fresh id that is greater, as text, than those made before: of operations, whose newest receipts are kept. */
+/** A fresh id that sorts after earlier ones. Operations use it, because only their newest receipts are kept. */
 export const risingId = (ids: Ids, clock: Clock, prefix: string): string =>
   ids.fresh(`${prefix}-${Math.trunc(clock.wallMs()).toString(16).padStart(12, '0')}`);
 
@@ -49,8 +49,8 @@ export const risingId = (ids: Ids, clock: Clock, prefix: string): string =>
 const AHEAD_MS = 10 * 60_000;
 
 /**
- * Whether `risingId` may have made this id by now. A target keeps the greatest operation ids and refuses those below
- * them (I12), so a caller with few rights who could choose its ids could shut the operator's commands out.
+ * Whether `risingId` could have produced this id by now. A target keeps the greatest operation ids and refuses lower
+ * ones (I12). So a low-privilege caller that could choose any id could lock out the operator's commands.
  */
 export function isTimelyOperationId(id: unknown, nowMs: number): boolean {
   const [, madeMs] = (typeof id === 'string' ? /^op-([\da-f]{12})-[\da-f]{32}$/.exec(id) : null) ?? [];

@@ -2,10 +2,10 @@ import type { Code } from './catalogue/index.ts';
 import { catalogue } from './catalogue/index.ts';
 import type { Json } from './json.ts';
 
-/** An answer that changes nothing and names the reason and the remedy. A value, never thrown across a port. */
+/** A result that changed nothing, with the reason and the remedy. It is a value, and is never thrown across a port. */
 export interface Refusal {
   readonly code: Code;
-  /** One sentence: what was refused and why, with the names at hand. */
+  /** One sentence: what was refused and why, with the specific names. */
   readonly reason: string;
   /** What to do next, a command where there is one. */
   readonly remedy: string;
@@ -13,10 +13,10 @@ export interface Refusal {
   readonly detail?: Json;
 }
 
-/** How the system and SQLite report a full disk. Any write can meet one, under any code. */
+/** How the OS and SQLite report a full disk. Any write can hit this, under any refusal code. */
 const NO_ROOM = /\bE(?:NOSPC|DQUOT)\b|no space left on device|database or disk is full/i;
 
-/** Builds a refusal; the remedy is the catalogue's unless a more exact one is at hand. */
+/** Builds a refusal. The remedy comes from the catalogue unless the caller gives a more specific one. */
 export function refusal(code: Code, reason: string, more: { remedy?: string; detail?: Json } = {}): Refusal {
   return {
     code,

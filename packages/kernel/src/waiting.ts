@@ -15,14 +15,14 @@ export function pause(timers: Pick<Timers, 'after'>, ms: number, signal?: AbortS
   });
 }
 
-/** What `work` gives, or `late` after `ms`. The work goes on. */
+/** Resolves with the result of `work`, or with `late` after `ms`. The work is not cancelled. */
 export function within<T>(timers: Timers, ms: number, work: Promise<T>): Promise<T | 'late'> {
   const late = Promise.withResolvers<'late'>();
   const withdraw = timers.after(Math.max(0, ms), () => late.resolve('late'));
   return Promise.race([work, late.promise]).finally(withdraw);
 }
 
-/** What `work` gives; it throws as soon as `signal` is aborted. The work goes on. */
+/** Resolves with the result of `work`, or rejects as soon as `signal` aborts. The work is not cancelled. */
 export function unless<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   const aborted = Promise.withResolvers<never>();
   const abort = (): void => aborted.reject(signal.reason);

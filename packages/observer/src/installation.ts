@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 
-/** What the observer program is made of: copied as listed, `node ENTRY` runs it. */
+/** The files of the observer program. Once they are copied as listed, `node ENTRY` runs it. */
 export interface Installation {
   /** The program's entry, relative like `to`. */
   readonly entry: string;
@@ -42,7 +42,7 @@ export function observerInstallation(resolveFrom: string): Outcome<Installation>
   return ok({ entry: ENTRY, files: files.sort((a, b) => (a.to < b.to ? -1 : 1)) });
 }
 
-/** The nearest installed package of that name, upwards; `null` when there is none. */
+/** The nearest installed package with that name, searching parent directories. Returns `null` if there is none. */
 function packageRoot(name: string, from: string): string | null {
   for (let directory = from; ; directory = dirname(directory)) {
     const root = join(directory, 'node_modules', name);

@@ -1,32 +1,38 @@
-/** Most connections on the presence socket; beyond it the oldest that never proved itself makes room. */
+/**
+ * The limit on connections to the presence socket. Beyond it, the oldest connection with no accepted presence is
+ * dropped.
+ */
 export const MAX_PRESENCE_CONNECTIONS = 8_192;
-/** What each user but the observer's own may take of the presence socket. A program needs one connection. */
+/** Limits on the presence socket for each user other than the observer's own. A program needs one connection. */
 export const USER_SHARE = {
   connections: 16,
-  /** A connection without an accepted presence ends after this; a program connects again and repeats its word. */
+  /**
+   * A connection with no accepted presence is closed after this time. The program then reconnects and resends its
+   * presence.
+   */
   proveWithinMs: 30_000,
-  /** What is read in each period; the rest waits in the kernel, on the sender's account. */
+  /** How much is read in each period. The rest waits in the kernel, charged to the sender. */
   lines: 100,
   bytes: 262_144,
   periodMs: 1_000,
 } as const;
-/** Most daemons that are linked at once: one, and room for one that is being replaced. */
+/** The limit on linked daemons: one, plus room for one that is being replaced. */
 export const MAX_LINKS = 4;
-/** Most bytes that wait to be read by one link; a link that is slower is cut and asks for everything again. */
+/** The limit on bytes buffered for one link. A slower link is closed, and gets the full state when it reconnects. */
 export const MAX_LINK_BACKLOG_BYTES = 8 * 1024 * 1024;
-/** Most bytes of hints that wait to be read by one workload; further hints are dropped. */
+/** The limit on bytes of hints buffered for one workload. Further hints are dropped. */
 export const MAX_HINT_BACKLOG_BYTES = 65_536;
-/** How long presences that changed nothing are gathered under one signature, in milliseconds. */
+/** How long presences that changed nothing are batched under one signature, in milliseconds. */
 export const REFRESH_MS = 1_000;
-/** How often a standby looks whether the incumbent's store is free, in milliseconds. */
+/** How often a standby checks whether the incumbent's store is free, in milliseconds. */
 export const TAKE_OVER_EVERY_MS = 1_000;
-/** After the incumbent was seen to go: how often it looks, and how many times, before it is patient again. */
+/** After the incumbent disconnects: the faster check interval, and how many checks use it. */
 export const TAKE_OVER_HURRY_MS = 20;
 export const TAKE_OVER_HURRIES = 25;
-/** Waits between two connections of a standby to the incumbent, in milliseconds. */
+/** The range of the backoff between a standby's attempts to connect to the incumbent, in milliseconds. */
 export const DIAL_FROM_MS = 50;
 export const DIAL_TO_MS = 5_000;
-/** Most bytes of standings in one batch: with its signature and base64 it stays below the longest line. */
+/** The limit on bytes of statuses in one batch. With its signature and base64, a batch stays below the line limit. */
 export const MAX_BATCH_BYTES = 131_072;
-/** Statement sequences of one run of the observer; the next run begins above them. */
+/** How many statement sequence numbers one run of the observer may use. The next run begins above them. */
 export const SEQUENCES_PER_ERA = 2 ** 32;

@@ -9,7 +9,7 @@ const USAGE = 'usage: main.js --store DIRECTORY --sockets DIRECTORY, with IDUNN_
 
 const clock = systemClock();
 
-/** Most bytes of log that wait for their reader; beyond it lines are dropped, for a log must not end a program. */
+/** The limit on buffered log bytes. Beyond it, lines are dropped, because logging must not crash the program. */
 const MAX_LOG_BACKLOG_BYTES = 65_536;
 
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);

@@ -31,7 +31,7 @@ import { REFRESH_MS } from './limits.ts';
 import { pages } from './voice/pages.ts';
 import type { SignedLine, Voice } from './voice/voice.ts';
 
-/** A current activation and what was heard of it. */
+/** A current activation and what it has reported. */
 interface Heard {
   readonly key: IncarnationKey;
   readonly machine: string;
@@ -40,7 +40,7 @@ interface Heard {
   readonly signer: VerificationKey;
   trail: PresenceTrail;
   newest: (VerifiedPresence & { readonly receivedAtMs: number }) | null;
-  /** The last word that was pushed about it. */
+  /** The last correlation that was pushed for this activation. */
   told: Correlated | null;
   ready: { readonly receipt: Digest; readonly epoch: number | null; readonly presenceSequence: number } | null;
   staleTimer: (() => void) | null;
@@ -49,7 +49,7 @@ interface Heard {
 /** A presence that came over one connection; `answer` is a hint for the sender. */
 export interface IncomingPresence {
   readonly envelope: unknown;
-  /** The activation that it claims to speak for; nothing is believed of it yet. */
+  /** The activation that it claims to come from. This is not verified yet. */
   readonly claimed: string;
   readonly sequence: number;
   readonly receivedAtMs: number;
@@ -66,28 +66,34 @@ export interface ObserverPorts {
   /** Pushes lines on every link, those of one call together. */
   tell(...lines: readonly SignedLine[]): void;
   log(text: string): void;
-  /** A store refused a write: the program ends, loudly, and its next run reads what is really there (F28). */
+  /**
+   * Called when a store write fails. The program exits with an error, and its next run reads what was really stored
+   * (F28).
+   */
   fail(cause: unknown): void;
 }
 
 export interface Observer {
-  /** Hears a presence; `unknown-activation` when none such is current: the connection keeps the newest for later. */
+  /**
+   * Processes a presence. Returns `unknown-activation` if its activation is not current, and the connection then keeps
+   * the newest for later.
+   */
   hear(incoming: IncomingPresence): 'heard' | 'unknown-activation';
-  /** Carries out a verified request of the authority; the signed answer comes when it is durable. */
+  /** Applies a verified request from the authority. The signed reply is sent once the change is durable. */
   instruct(request: ObserverRequest, header: Header, answer: (line: SignedLine) => void): void;
-  /** Everything that it holds, as signed lines. */
+  /** The observer's full state, as signed lines. */
   roster(): readonly SignedLine[];
-  /** Calls `listener` when an activation has become current, so that presences that came before it are heard now. */
+  /** Calls `listener` when an activation becomes current, so that presences that arrived early are processed now. */
   onActivated(listener: (activation: string) => void): void;
   stop(): void;
 }
 
-/** Correlates what the authority published with what the workloads say, and tells every change at once. */
+/** Correlates what the authority published with what the workloads report, and pushes every change at once. */
 export function createObserver(ports: ObserverPorts): Observer {
   const { clock, timers, audience, ledger, trails, voice } = ports;
   const byActivation = new Map<string, Heard>();
   const byKey = new Map<IncarnationKey, Heard>();
-  /** The newest words of activations that were replaced. */
+  /** The newest presence of each replaced activation. */
   const parked = new Map<string, Heard['newest']>();
   const refreshed = new Set<IncarnationKey>();
   let cancelRefresh: (() => void) | null = null;
@@ -95,7 +101,7 @@ export function createObserver(ports: ObserverPorts): Observer {
 
   for (const [key, record] of ledger.incarnations()) attend(key, record);
 
-  /** Takes up the current activation of an incarnation, or drops what was current. */
+  /** Starts tracking an incarnation's current activation, and drops the previous one. */
   function attend(key: IncarnationKey, record: IncarnationRecord | null): void {
     const before = byKey.get(key);
     const current = record?.current ?? null;
@@ -132,7 +138,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     return ledger.anchor(expected.target)?.keys.find(({ keyId }) => keyId === expected.signer);
   }
 
-  /** An activation that made room may return: what it said last waits for it, and its trail stays. */
+  /** A replaced activation may become current again, so keep its last presence and its trail. */
   function drop(heard: Heard, signerIsGone: boolean): void {
     heard.staleTimer?.();
     byKey.delete(heard.key);
@@ -142,7 +148,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     else if (heard.newest !== null) parked.set(heard.activation, heard.newest);
   }
 
-  /** The activations that can never be current again take their trails with them. */
+  /** Deletes the trails of activations that can never be current again. */
   function forget(key: IncarnationKey, livingBefore: readonly string[]): void {
     const living = livingActivations(ledger.incarnation(key));
     for (const activation of livingBefore) {
@@ -174,7 +180,7 @@ export function createObserver(ports: ObserverPorts): Observer {
       heard.ready = { receipt, epoch: present.epoch, presenceSequence: present.sequence };
       news.push(line);
     }
-    // Statement and receipt together: a handover waits for both.
+    // Send the statement and the receipt together, because a handover waits for both.
     if (news.length > 0) ports.tell(...news);
   }
 
@@ -191,7 +197,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     });
   }
 
-  /** What changed nothing is told together with others, so that an idle fleet costs next to nothing. */
+  /** Batches the presences that changed nothing, so that an idle fleet costs almost nothing. */
   function refresh(key: IncarnationKey): void {
     refreshed.add(key);
     cancelRefresh ??= timers.after(REFRESH_MS, () => {
@@ -202,7 +208,10 @@ export function createObserver(ports: ObserverPorts): Observer {
     });
   }
 
-  /** One timer for each activation, set anew only when it fires: no presence moves it, nobody scans. */
+  /**
+   * One timer for each activation, re-armed only when it fires. So presences need not reset it, and nothing has to
+   * scan.
+   */
   function watchFreshness(heard: Heard): void {
     if (heard.staleTimer !== null || heard.newest === null) return;
     const freshnessMs = ledger.incarnation(heard.key)?.expected.health.freshnessMs ?? 0;
@@ -246,7 +255,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     return isForHere ? verifyPresence({ ...want, audience }) : verified;
   }
 
-  /** The incarnations that a change bears on. */
+  /** The incarnations that a change affects. */
   function keysOf(change: PublicationChange): readonly IncarnationKey[] {
     switch (change.kind) {
       case 'incarnation':
@@ -315,7 +324,7 @@ export function createObserver(ports: ObserverPorts): Observer {
       const livingBefore = about === null ? [] : livingActivations(ledger.incarnation(about));
       const { outcome, durable } = ledger.carryOut(request, header.sequence);
       const touched = outcome.ok ? keysOf(outcome.value) : [];
-      // Taken away at once, given only once it is durable.
+      // A removal takes effect at once. An addition takes effect only once it is durable.
       for (const key of touched) if (!isActivated(key)) attend(key, null);
       void conclude(durable, () => {
         reply(outcome.ok ? null : outcome.refusal);
@@ -342,7 +351,7 @@ export function createObserver(ports: ObserverPorts): Observer {
   };
 }
 
-/** What a change is measured by: all that was said but which presence said it. */
+/** The key for detecting a change: everything reported, except which presence reported it. */
 const wordOf = ({ present, disagreements }: Correlated): string =>
   JSON.stringify([present?.activation, present?.state, present?.epoch, present?.fresh, disagreements]);
 

@@ -22,13 +22,13 @@ import { incumbentDial } from './self/incumbent-dial.ts';
 import { selfPresence } from './self/self-presence.ts';
 import { serve } from './serve.ts';
 
-/** Where the observer finds what it needs, and the edges of its world. */
+/** The observer's directories and its dependencies. */
 export interface ProgramOptions {
   /** `IDUNN_ACTIVATION_DIRECTORY`: keys, launch document and channel socket. */
   readonly activationDirectory: string;
-  /** Holds the observer's store. Whoever holds the store is *the* observer of the fleet. */
+  /** Holds the observer's store. The process that has the store locked is the fleet's acting observer. */
   readonly storeDirectory: string;
-  /** Where the holder listens: `presence.sock` for workloads, `link.sock` for the daemon. */
+  /** Where the acting observer listens: `presence.sock` for workloads, `link.sock` for the daemon. */
   readonly socketDirectory: string;
   readonly pid: number;
   readonly clock: Clock;
@@ -37,11 +37,11 @@ export interface ProgramOptions {
   /** Lets other work go first. */
   readonly yieldTo: (turn: () => void) => void;
   readonly log: (text: string) => void;
-  /** Ends the program: its store refused a write. */
+  /** Exits the program because a store write failed. */
   readonly fail: (cause: unknown) => void;
 }
 
-/** The running program; `close` ends it in order: sockets first, then the store, which the next observer waits for. */
+/** The running program. `close` shuts down the sockets first, then the store, which the next observer waits for. */
 export interface ObserverProgram {
   close(): Promise<void>;
 }
@@ -77,7 +77,7 @@ export async function startProgram(options: ProgramOptions): Promise<ObserverPro
   let dial: ReturnType<typeof incumbentDial> | null = null;
   let cancelRepeat: (() => void) | null = null;
   let serving: { close(): Promise<void> } | null = null;
-  /** Ends the standby's present wait. */
+  /** Interrupts the standby's current wait. */
   let look: () => void = () => undefined;
   let hurries = 0;
 
@@ -98,7 +98,10 @@ export async function startProgram(options: ProgramOptions): Promise<ObserverPro
       };
     });
 
-  /** A standby is whole and says so; it takes the store, and with it the sockets, when the incumbent lets it go. */
+  /**
+   * A standby is fully started and reports `active`. It takes the store, and then the sockets, when the incumbent
+   * releases it.
+   */
   function standBy(): void {
     self.become('active', 'standing by: another observer holds the store');
     dial = incumbentDial({

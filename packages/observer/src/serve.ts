@@ -17,7 +17,7 @@ import { createObserver } from './observer.ts';
 import { workloadConnections } from './presence/workload-connections.ts';
 import { createVoice } from './voice/voice.ts';
 
-/** What the holder of the store needs to be the observer. */
+/** What the process that holds the store needs to act as the observer. */
 export interface ServePorts {
   readonly store: RecordStore;
   readonly launch: ObserverLaunch;
@@ -32,7 +32,7 @@ export interface ServePorts {
   readonly fail: (cause: unknown) => void;
 }
 
-/** Serves workloads and daemon over the store that it alone holds, until `close`, which lets the store go last. */
+/** Serves the workloads and the daemon from the exclusively held store. `close` releases the store last. */
 export async function serve(ports: ServePorts): Promise<{ close(): Promise<void> }> {
   const { store, launch, authority, clock, timers, log, fail } = ports;
   const { audience } = launch.header;
@@ -54,7 +54,7 @@ export async function serve(ports: ServePorts): Promise<{ close(): Promise<void>
       join(ports.socketDirectory, 'presence.sock'),
       timers,
       (socket) => workloads.accept(socket),
-      // Beside root, workloads may be other users; their words are signed.
+      // If the observer runs as root, workloads may run as other users. Their presences are signed.
       process.geteuid?.() === 0 ? 'everybody' : 'this-user',
     ),
     await listenPrivately(join(ports.socketDirectory, 'link.sock'), timers, (socket) => links.accept(socket)),

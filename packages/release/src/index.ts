@@ -167,7 +167,7 @@ export { createTrustJudge } from './trust/installed.ts';
 export { judgePackage } from './trust/judge.ts';
 export type { TrustPolicy } from './trust/schema.ts';
 
-// Aliases for the names that were released.
+// Aliases that keep previously released names working.
 
 export { syncPath, writeDurably } from './adapters/files.ts';
 export {

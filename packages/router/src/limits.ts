@@ -6,97 +6,99 @@ export const LIMITS = {
   contractHoldMs: 60_000,
   contractHoldRequests: 100_000,
   contractHoldBytes: 1_073_741_824,
-  /** The longest hold; it ends by itself then. */
+  /** The longest hold. After this time it expires. */
   holdTermMs: 120_000,
   /** The longest wait in a long hold. */
   longHoldMs: 600_000,
-  /** How many held requests go on at once. The rest follows in batches, which keeps the router responsive. */
+  /** How many held requests are released at once. The rest follow in batches, which keeps the router responsive. */
   release: { first: 1_024, batch: 128, everyMs: 50 },
-  /** The longest that a share stands without a renewal. */
+  /** The longest time that a share lasts without a renewal. */
   shareTermMs: 120_000,
   /** Distinct clients of one side of a share are counted up to this. */
   countedClients: 10_000,
   /** The longest drain that may be asked for. */
   drainMs: 86_400_000,
-  /** Before a drain ends, its streams are told for this long, or for half of a shorter drain. */
+  /** Streams get this much notice before a drain ends, or half of a shorter drain. */
   noticeMs: 5_000,
   /** The longest idle time that a route contract may ask for. */
   contractIdleMs: 86_400_000,
-  /** Between two looks for the listener of a member that lives and does not listen. */
+  /** The interval between checks for the listener of a member that is alive but not listening. */
   absentLookMs: { first: 20, longest: 1_000 },
   trustedProxies: 256,
-  /** When a stream has been still for this long, its peer is asked whether it is there (TCP keep-alive). */
+  /** The idle time after which TCP keep-alive probes a stream's peer. */
   keepAliveProbeMs: 60_000,
-  /** What a held stream counts for; nothing of it is read. */
+  /** The size charged for a held stream. None of its data is read. */
   heldStreamBytes: 1_024,
 
   /** How much of one request's body is kept so that the request can be sent once more. */
   keptBodyBytes: 262_144,
   /** What a held request may occupy beside its header: the stream buffer that fills before reading pauses. */
   bufferedBodyBytes: 65_536,
-  /** How long a request rejected before effect waits for a switch that nobody announced. */
+  /** How long a request that was rejected before effect waits for an unannounced switch. */
   rejectedWaitMs: 250,
 
   connectMs: 5_000,
-  /** From the end of a request to the head of its answer, unless its route says otherwise. */
+  /** The timeout from the end of a request to the head of its response, unless the route sets another. */
   answerMs: 300_000,
   /** Idle backend connections are dropped before a usual backend would drop them, which would race with a request. */
   backendIdleMs: 1_000,
   backendIdleConnections: 256,
-  /** A new connection without a word for so long may wait for others to end: a backend may serve one at a time. */
+  /**
+   * A new connection that is silent this long may be waiting for others to close: a backend may serve one at a time.
+   */
   backendMuteMs: 1_000,
   backendHeaderBytes: 65_536,
 
-  /** One listener's, whichever of its routes they are for. */
+  /** For each listener, across all its routes. */
   clientConnectionsPerListener: 16_384,
   clientIdleMs: 75_000,
   clientHeaderMs: 30_000,
   clientHeaderBytes: 16_384,
   /** Between two pieces of a request's body, until the answer begins. */
   clientBodyMs: 300_000,
-  /** How long a client may take to read the end of an answer that the router has whole. */
+  /** How long a client may take to read the end of a response that the router has fully received. */
   clientFlushMs: 3_600_000,
-  /** How long what a client still sends is read away after its last answer. */
+  /** How long the router reads and discards a client's input after its last response. */
   lingerMs: 5_000,
-  /** How often connections are held to their times. */
+  /** How often connections are checked for timeouts. */
   sweepMs: 1_000,
   chunkLineBytes: 4_096,
   trailerBytes: 16_384,
 
-  /** Of one connection, at once. */
+  /** Concurrent streams on one connection. */
   http2Streams: 128,
-  /** What a peer may send ahead: an upload moves one such window for each round trip. */
+  /** The flow-control window. An upload moves one window for each round trip. */
   http2StreamWindowBytes: 262_144,
   http2SessionWindowBytes: 1_048_576,
   http2SessionMegabytes: 64,
   http2InterimAnswers: 16,
-  /** How long a router that was succeeded waits for a quiet moment to send a client away. */
+  /** How long a replaced router waits for a quiet moment to send GOAWAY. */
   http2GoawayMs: 2_000,
-  /** A service may end a connection on which many streams were reset, and every client's call with it. */
+  /** A service may close a connection on which many streams were reset, which would fail every client's call on it. */
   http2ResetsPerSession: 100,
   /** A connection to a service is replaced long before its stream numbers run out. */
   http2RequestsPerSession: 1_000_000,
 
-  /** Routes told apart by name that may share a listener, and names of one route. */
+  /** The limits on name-based routes that share a listener, and on the names of one route. */
   routesPerListener: 4_096,
   namesPerRoute: 256,
   prefixesPerRoute: 64,
   certificatesPerRoute: 64,
   certificateFileBytes: 1_048_576,
   handshakeMs: 10_000,
-  /** Changes of certificate files are taken together for this long, since a pair is two files. */
+  /** Changes to certificate files are batched for this long, because a pair is two files. */
   certificateSettleMs: 200,
   listenBacklog: 4_096,
 
   regionPeers: 256,
-  /** Between two exchanges of stamps with a router that answers, and with one that does not. */
+  /** The interval between stamp exchanges with a router that replies (`up`) and with one that does not (`down`). */
   exchangeEveryMs: { up: 1_000, down: 250 },
-  /** For a connection to another router, and for its answer in an exchange. */
+  /** The timeout for connecting to another router, and for its reply in a stamp exchange. */
   peerMs: 2_000,
-  /** Answers and streams that have begun outlast a silence of their home for so long. */
+  /** How long responses and streams in progress survive while their home is silent. */
   peerSilenceMs: 10_000,
   peerLineBytes: 4_194_304,
-  /** From an edge to the old home, and from there to the new one. */
+  /** The limit on forwarding hops: from an edge to the old home, and from there to the new one. */
   passes: 2,
   /** A client's head, and what the first router has added. */
   passedHeaderBytes: 65_536,
@@ -106,17 +108,19 @@ export const LIMITS = {
   controlConnections: 16,
   observations: 1_024,
   observationMs: 30_000,
-  /** From the connection through the stable address to the member's own. */
+  /** The timeout from connecting to the stable address until the connection to the member is made. */
   observeStreamMs: 4_000,
-  /** How long a stopping router lets open requests end. */
+  /** How long a stopping router waits for open requests. */
   stopMs: 5_000,
-  /** How long a router lets them end whose successor serves already. */
+  /** How long a router waits for open requests once its successor is serving. */
   succeededMs: 30_000,
-  /** How long a router whose successor failed waits for its own lock, and how often it looks. */
+  /** How long a router whose successor failed tries to retake its lock, and how often. */
   takeBackMs: 2_000,
   takeBackEveryMs: 20,
 
-  /** Faults of our own on one route that are told as repeated, and after how long without another they are over. */
+  /**
+   * How many internal faults on one route are reported as repeated, and the quiet time after which they count as over.
+   */
   repeatedFaults: 3,
   faultsOverMs: 600_000,
 

@@ -4,7 +4,7 @@ import { LIMITS } from './limits.ts';
 
 export type Log = EventLogFile;
 
-/** What kind of fault it was and where: messages may quote what a client or a service sent (F30). */
+/** An error's kind and stack, without its message, which may quote data from a client or a service (F30). */
 export function whereOf(error: unknown): string {
   if (!(error instanceof Error)) return typeof error;
   const places = (error.stack ?? '').split('\n').filter((line) => line.startsWith('    at '));

@@ -14,7 +14,7 @@ import { handOver } from './succession/predecessor.ts';
 /** The descriptor on which the starter waits for one line: `{"ready":…}` or `{"refused":…}`. */
 const READY_FD = 3;
 
-// Whatever the umask was: nothing that it makes can be written by others, sockets included.
+// Whatever the inherited umask, others must not be able to write to any file or socket that the router creates.
 process.umask(process.umask(0o077) | 0o022);
 
 const { values } = parseArgs({
@@ -25,9 +25,9 @@ const { values } = parseArgs({
     log: { type: 'string' },
     'log-bytes': { type: 'string', default: '4194304' },
     build: { type: 'string', default: 'unknown' },
-    /** Say on descriptor 3 when it serves. */
+    /** Report on descriptor 3 once the router is serving. */
     notify: { type: 'boolean', default: false },
-    /** Take over from the router that started this one, over the channel to it. */
+    /** Take over from the parent router, through the IPC channel. */
     succeed: { type: 'boolean', default: false },
   },
 });
@@ -48,7 +48,7 @@ const options = {
   build: values.build,
 };
 
-/** What a successor is started with too. */
+/** The options that are also passed to a successor. */
 const own = ['fleet', 'control', 'state', 'log', 'log-bytes'].flatMap((name) => [
   `--${name}`,
   String(values[name as keyof typeof values]),
@@ -60,7 +60,7 @@ function say(message: object): void {
     writeSync(READY_FD, `${JSON.stringify(message)}\n`);
     closeSync(READY_FD);
   } catch {
-    // The starter has gone; the router goes on.
+    // The parent has exited. The router keeps running.
   }
 }
 
@@ -150,7 +150,7 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   return ok('serving');
 }
 
-/** Loud: on standard error, in the log and to the starter; the exit code is `EX_CONFIG`. */
+/** Reports the refusal on standard error, in the log and to the parent, then exits with `EX_CONFIG`. */
 function fail(log: Log, refusal: Refusal): never {
   log.write(refusal.code, { reason: refusal.reason });
   process.stderr.write(`idunn-router: ${refusal.code}: ${refusal.reason} ${refusal.remedy}\n`);

@@ -10,18 +10,18 @@ export interface PlaceSurroundings extends Pick<RouteSurroundings, 'clock' | 'ti
   /** The directory of the router's state. */
   readonly state: string;
   readonly inheritance: Inheritance;
-  /** Those of this machine, and those of its region. */
+  /** The routes of this machine and of its region. */
   readonly routes: () => readonly LiveRoute[];
   readonly certificatesChanged: () => void;
 }
 
 const REBIND_MS = 1_000;
 
-/** The addresses and certificates that routes need, each for as long as one does. */
+/** Holds the addresses and certificates that routes need, each for as long as a route needs it. */
 export class Places {
   readonly certificates: Certificates;
   readonly listeners: Listeners;
-  /** Served routes whose address is taken by somebody else since a restart. */
+  /** Served routes whose address another process has held since a restart. */
   readonly unbound = new Map<LiveRoute, Refusal>();
   /** Contracts that a route is about to get: their certificates are in use already. */
   readonly coming = new Set<RouteContract>();
@@ -42,7 +42,7 @@ export class Places {
     }
   }
 
-  /** An address that is taken keeps its own route down and no other (F26); it is tried again until it is free. */
+  /** An address that is in use keeps only its own route down (F26). Binding is retried until it is free. */
   async rebind(route: LiveRoute): Promise<void> {
     const { staged, served } = route;
     await this.resumeCertificates(route);
@@ -62,7 +62,10 @@ export class Places {
     timers.after(REBIND_MS, () => void this.rebind(route));
   }
 
-  /** Routes that wait for the same address come along, or a shorter prefix would get their requests meanwhile. */
+  /**
+   * Also binds the routes that wait for the same address. Otherwise a shorter prefix would get their requests
+   * meanwhile.
+   */
   bind(contract: RouteContract | null, route: LiveRoute): Promise<Outcome<'bound'>> {
     const places = placesOf(contract);
     const bound = this.listeners.bind(places, route);
@@ -76,7 +79,7 @@ export class Places {
     return bound;
   }
 
-  /** Why a target cannot have the places of this contract: a route of another target has one of them. */
+  /** Returns a refusal if another target's route conflicts with one of this contract's addresses. */
   taken(contract: RouteContract, target: string): Refusal | null {
     const wanted = placesOf(contract);
     for (const route of this.#surroundings.routes()) {

@@ -32,7 +32,7 @@ export interface RouterOptions {
   readonly inheritance?: Inheritance;
 }
 
-/** What the acknowledgement of a publication vouches for; a `durable` event follows for the loss of power. */
+/** What the acknowledgement of a publication guarantees. A `durable` event follows once it also survives power loss. */
 export interface Published {
   readonly generation: number;
   readonly survives: 'router-death' | 'nothing-yet';
@@ -44,7 +44,7 @@ export interface RouterMetrics {
   readonly routes: readonly RouteMetrics[];
 }
 
-/** All routes of one fleet, what serves them and what is remembered of them. */
+/** All routes of one fleet, with their listeners and their persistent state. */
 export class Router {
   readonly membership: Membership;
   readonly settings: SettingsCache;
@@ -53,7 +53,7 @@ export class Router {
   readonly #places: Places;
   readonly #observations: Observations;
   readonly #routes = new Map<string, LiveRoute>();
-  /** Removed routes towards whose members something is still open. */
+  /** Removed routes that still have requests or streams open to their members. */
   readonly #leaving = new Set<LiveRoute>();
   readonly #turns = new Turns();
   readonly #subscribers = new Set<(event: RouteEvent | StampHeard) => void>();
@@ -101,7 +101,8 @@ export class Router {
       route.staged = record.staged;
     }
     const routes = [...this.#routes.values()];
-    // All before the first listens: whoever shares an inherited address is there from its first request on.
+    // Load all certificates before any route listens. Routes that share an inherited address must be there for its
+    // first request.
     await Promise.all(routes.map((route) => this.#places.resumeCertificates(route)));
     const restored = await this.membership.restore();
     if (!restored.ok) return restored;
@@ -109,9 +110,7 @@ export class Router {
     return ok(this);
   }
 
-  /**
-   * Validates, binds and makes durable; nothing that is served changes (F26). The same request gives the same answer.
-   */
+  /** Validates, binds and persists a snapshot, without changing what is served (F26). It is idempotent. */
   stage(request: StageRequest): Promise<Outcome<Staged>> {
     const { contract } = request;
     const { coming } = this.#places;
@@ -150,8 +149,8 @@ export class Router {
   }
 
   /**
-   * Switches in memory, lets held requests go, and only then notes it on disk: no sync lies between. A repeat is
-   * answered as the first (F8).
+   * Switches in memory, releases held requests, and only then writes to disk, with no sync in between. A repeated call
+   * gets the same reply as the first (F8).
    */
   publish(staged: Staged): Promise<Outcome<Published>> {
     const route = this.#routeOfStage(staged.stage);
@@ -174,7 +173,7 @@ export class Router {
 
   async #switch(route: LiveRoute, snapshot: Snapshot): Promise<Published> {
     const { generation } = snapshot;
-    // In this order: `switchTo` takes over the listeners that were found for what is staged.
+    // The order matters: `switchTo` takes over the listeners that were found for the staged members.
     route.switchTo(snapshot);
     route.staged = null;
     this.#places.listeners.turn(placesOf(route.contract));
@@ -188,7 +187,10 @@ export class Router {
     return { generation, survives };
   }
 
-  /** What is served; `null` without such a route. Refuses while the route's address is held by somebody else. */
+  /**
+   * Returns what is served, or `null` if there is no such route. Refuses while another process holds the route's
+   * address.
+   */
   read(name: string): Outcome<RouteState | null> {
     const route = this.#routes.get(name);
     if (route === undefined || route.served === null) return ok(null);
@@ -202,7 +204,7 @@ export class Router {
     return ok({ ...state, ...(prefixes === undefined ? {} : { prefixes }), ...(faults === 0 ? {} : { faults }) });
   }
 
-  /** Activations whose process a router of an earlier build was never told. */
+  /** Activations whose process is unknown, because an older router did not record it. */
   unidentified(): readonly string[] {
     const members = [...this.#routes.values()].flatMap(({ served, staged }) => [
       ...(served?.members ?? []),
@@ -229,7 +231,7 @@ export class Router {
     return ok('released');
   }
 
-  /** Forgets the route durably, then stops listening. A route that is gone already is removed. */
+  /** Durably forgets the route, then stops listening. Removing a route that does not exist succeeds. */
   remove(name: string): Promise<Outcome<'removed'>> {
     return this.#inLane(name, async () => {
       const route = this.#routes.get(name);
@@ -248,7 +250,7 @@ export class Router {
         route.staged = null;
         this.#places.closeUnused(route);
         if (route.atRest) this.#leaving.delete(route);
-        // The removal of a target deletes its access log next, and a later line would bring the file back.
+        // Flush now: removing a target deletes its access log next, and a later line would recreate the file.
         await this.#flushAccessLog();
       }
       return fault === null ? ok('removed') : refused(fault);
@@ -284,7 +286,7 @@ export class Router {
     return ok('shunned');
   }
 
-  /** With `withinMs`, only of a switch that began no longer ago. */
+  /** With `withinMs`, reports only a switch that began within that time. */
   switchReport(name: string, withinMs?: number): SwitchReport | null {
     const route = this.#routes.get(name);
     if (route === undefined) return null;
@@ -300,7 +302,7 @@ export class Router {
     return this.#observations.register(route, nonce);
   }
 
-  /** Makes a connection through the route's own listener; answers the member that it was connected to. */
+  /** Connects through the route's own listener, and returns the member that the connection reached. */
   async observeStream(name: string): Promise<Outcome<RouteMember | null>> {
     const route = this.#routes.get(name);
     const contract = route?.served?.contract;
@@ -308,7 +310,7 @@ export class Router {
     return ok(await observeStream(contract, route.streams, this.#options.timers));
   }
 
-  /** Reads every certificate file again; what is faulty is told by `read`, and the pair before it goes on serving. */
+  /** Rereads every certificate file. `read` reports a faulty one, and the previous pair keeps serving. */
   async reloadCertificates(): Promise<void> {
     await this.#places.certificates.reload();
     await this.membership.region?.review();
@@ -323,13 +325,13 @@ export class Router {
     return { pid: process.pid, residentBytes: process.memoryUsage.rss(), routes };
   }
 
-  /** Returns the way to unsubscribe. */
+  /** Returns a function that unsubscribes. */
   subscribe(listener: (event: RouteEvent | StampHeard) => void): () => void {
     this.#subscribers.add(listener);
     return () => this.#subscribers.delete(listener);
   }
 
-  /** Why the router cannot be replaced now: what only its memory holds would be lost; `null` when nothing would. */
+  /** Why replacing the router now would lose state that is only in memory. Returns `null` if it would not. */
   busy(): string | null {
     if (this.#leaving.size > 0) return 'a removed route is draining';
     for (const route of this.#all) {
@@ -348,9 +350,7 @@ export class Router {
     return port?.text === address && port.server.listening ? port.server : this.#places.listeners.socketOf(address);
   }
 
-  /**
-   * Stops listening, lets open requests end within the limit, and writes the state, unless it is a successor's by now.
-   */
+  /** Stops listening, waits up to the limit for open requests, and writes the state unless a successor now owns it. */
   async close(state: 'write' | 'leave' = 'write'): Promise<void> {
     const routes = [...this.#leaving, ...this.#routes.values()];
     const { region, file } = this.membership;
@@ -414,7 +414,7 @@ export class Router {
     return undefined;
   }
 
-  /** The region's routes follow this machine's own. */
+  /** Serializes the changes to one route, and updates the region's routes after each. */
   #inLane<T>(name: string, change: () => Promise<T>): Promise<T> {
     return this.#turns.take(name, () => {
       const before = this.#routes.get(name);

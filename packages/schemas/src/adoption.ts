@@ -15,11 +15,11 @@ const commit = z.string().regex(/^[0-9a-f]{40,64}$/);
 export const adoptionRequest = z.discriminatedUnion('action', [
   /** Plans the target as if its port were free. */
   z.strictObject({ action: z.literal('plan'), target: name }),
-  /** Builds it, and tries the whole move on a copy of the originals. */
+  /** Builds the target, and rehearses the whole adoption on a copy of the original data. */
   z.strictObject({ action: z.literal('rehearse'), target: name, commit, stores }),
-  /** Writes the originals, which nobody uses any more, into a backup of the target. */
+  /** Writes the original data, which is no longer in use, into a backup of the target. */
   z.strictObject({ action: z.literal('pack'), target: name, commit, stores, unit: z.string().max(255) }),
-  /** Puts the state of the target, which is down, in the place of the originals. `dryRun` only checks. */
+  /** Replaces the original data with the state of the target, which is down. `dryRun` only checks. */
   z.strictObject({
     action: z.literal('return'),
     target: name,
@@ -36,17 +36,19 @@ export const adoptionRequest = z.discriminatedUnion('action', [
 export const adoptionPlan = z.object({
   commit: z.string(),
   route: z.object({ name: z.string(), host: z.string(), port: z.int() }).nullable(),
-  /** `stores` leaves out those that lie in another. */
+  /** `stores` omits any store that is nested in another. */
   state: z.object({ root: z.string(), stateSchema: z.string(), stores: z.array(store) }).nullable(),
 });
 
 export const adoptionRehearsal = z.object({
   bytes: z.int(),
-  /** Copying, verifying and restoring the data. */
+  /** Time to copy, verify and restore the data. */
   dataMs: z.number(),
-  /** Idunn's own steps: planning, and starting its helpers. */
+  /** Time for Idunn's own steps: planning and starting its helpers. */
   ownMs: z.number(),
-  /** Starting the program until it is healthy; `null` for one that embeds Idunn, which is not rehearsed. */
+  /**
+   * Time from the program's start until it is healthy. `null` for a program that embeds Idunn, which is not rehearsed.
+   */
   startMs: z.number().nullable(),
 });
 
@@ -59,7 +61,7 @@ export const adoption = z.object({
   commit: z.string(),
   stores: z.array(adoptedStore),
   expectedDowntimeMs: z.number(),
-  /** From stopping one side until the other served; `null` if this command did not see both. */
+  /** Time from stopping one side until the other served. `null` if this command did not observe both. */
   downtimeMs: z.number().nullable(),
   notes: z.array(z.string()),
   refusal: refusal.nullable(),

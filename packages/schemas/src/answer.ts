@@ -2,7 +2,7 @@ import type { Json } from '@idunn/kernel';
 import type { JSONType } from 'zod';
 import type { RefusalAnswer } from './common.ts';
 
-/** What a daemon answered: a value, or a refusal with reason and remedy. A dead daemon is a refusal too. */
+/** A daemon's reply: a value, or a refusal with reason and remedy. An unreachable daemon is also a refusal. */
 export type Answer<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly refusal: RefusalAnswer };

@@ -1,23 +1,23 @@
 import { z } from 'zod';
 import { digest, instant, refusal } from './common.ts';
 
-/** The word of an authorizer that a commit may be deployed as a target, as the daemon accepted it. */
+/** An authorizer's signed statement that a commit may be deployed to a target, as the daemon accepted it. */
 export const authorization = z.object({
   schema: z.literal('idunn.authorization/v1'),
   /** SHA-256 over the exact signed bytes. */
   digest,
   target: z.string(),
   keyId: z.string(),
-  /** Rises with each word of one key about one target. */
+  /** Increases with each authorization that one key signs for one target. */
   sequence: z.int(),
   commit: z.string(),
-  /** The one build that sealing may come to, `null` for whichever comes out. */
+  /** The only build that sealing may produce. `null` allows any build. */
   build: digest.nullable(),
   notBefore: instant,
   notAfter: instant,
   acceptedAt: instant,
   actor: z.string(),
-  /** True: exactly these bytes were accepted before. */
+  /** True if exactly these bytes were accepted before. */
   repeated: z.boolean(),
   /** The DSSE envelope itself. */
   envelope: z.json(),
@@ -29,7 +29,10 @@ export const authorizations = z.object({
   target: z.string(),
   /** The keys that the binding names. */
   authorizers: z.array(z.object({ keyId: z.string(), publicKey: z.string() })),
-  /** The digest of the one that a deployment would be selected by now; `null` when there is none, and why. */
+  /**
+   * The digest of the authorization that a deployment would use now. If there is none, it is `null` and `refusal` says
+   * why.
+   */
   current: digest.nullable(),
   refusal: refusal.omit({ detail: true }).nullable(),
   /** The newest word of each key, the one that was accepted last first. */

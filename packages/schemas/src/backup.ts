@@ -9,7 +9,7 @@ const path = z.string().startsWith('/').max(4_096);
 export const backupRequest = z.strictObject({ target: name, to: z.exactOptional(path), ...reasonShape });
 export const checkBackupRequest = z.strictObject({ target: name, file: path });
 
-/** One backup file, and what its manifest says. */
+/** One backup file and the contents of its manifest. */
 export const backup = z.object({
   schema: z.literal('idunn.backup/v1'),
   file: z.string(),
@@ -26,15 +26,15 @@ export const backup = z.object({
   stateSchema: z.string(),
   epoch: z.int(),
   stores: z.array(z.object({ id: z.string(), kind: z.string(), path: z.string() })),
-  /** The first things in the state root that are missing from the backup or not copied faithfully. */
+  /** The first few entries of the state root that are missing from the backup or were not copied exactly. */
   flaws: z.array(z.string()),
-  /** What a person should know though the copy is exact, such as what would stop a restore. */
+  /** Warnings that apply although the copy is exact, such as something that would block a restore. */
   warnings: z.exactOptional(z.array(z.string())),
-  /** It holds the files of a database server that ran meanwhile; `flaws` names them. */
+  /** The backup holds files of a database server that was running during the copy. `flaws` lists them. */
   unverified: z.exactOptional(z.literal(true)),
   entries: z.int(),
   contentBytes: z.int(),
-  /** So many of these bytes are holes of sparse files. */
+  /** How many of these bytes are holes in sparse files. */
   holeBytes: z.exactOptional(z.int()),
   digest,
   /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */

@@ -4,19 +4,19 @@ import { instant, outcomeName, refusal } from './common.ts';
 const names = z.array(z.string());
 const place = {
   target: z.string(),
-  /** Those of the batch that must end well first. */
+  /** The targets of the batch that must succeed first. */
   after: names,
-  /** Who needs it, where the command did not name it. */
+  /** The targets that depend on this one, if the command did not name it. */
   neededBy: names,
 };
-/** Admitted providers that serve as they are. */
+/** Admitted providers that keep serving unchanged. */
 const reused = z.array(z.object({ target: z.string(), neededBy: names }));
 
 /** One command over several targets. */
 export const batchAnswer = z.object({
   schema: z.literal('idunn.batch-view/v1'),
   id: z.string(),
-  /** Rises with each change. */
+  /** Increases with each change. */
   version: z.int(),
   operationId: z.string(),
   title: z.string(),
@@ -28,7 +28,7 @@ export const batchAnswer = z.object({
   /** No handover begins after `latestAt`. */
   schedule: z.exactOptional(z.object({ dueAt: instant, timeZone: z.string(), latestAt: instant })),
   cancelledBy: z.exactOptional(z.string()),
-  /** From its beginning to its end; `null` before the end. */
+  /** The batch's total duration. `null` until it ends. */
   durationMs: z.number().nullable(),
   targets: z.array(
     z.object({

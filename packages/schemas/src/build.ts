@@ -1,22 +1,22 @@
 import { z } from 'zod';
 import { digest } from './common.ts';
 
-/** A build that is sealed in this fleet, or that was taken in from another. */
+/** A build that was sealed in this fleet or imported from another. */
 export const build = z.object({
   schema: z.literal('idunn.build-view/v1'),
   build: digest,
-  /** The target that was sealed from it: here, or where it was taken from. */
+  /** The target that the build was sealed for, here or in the fleet that exported it. */
   target: z.string(),
   commit: z.string(),
 });
 
-/** A build as it was copied out for another fleet. */
+/** A build that was exported for another fleet. */
 export const exportedBuild = z.object({
   schema: z.literal('idunn.exported-build/v1'),
   build: digest,
   target: z.string(),
   commit: z.string(),
-  /** A directory of this machine that holds nothing else. */
+  /** A directory on this machine that contains only the export. */
   directory: z.string(),
 });
 

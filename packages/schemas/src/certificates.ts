@@ -5,9 +5,9 @@ export const certificateAnswer = z.object({
   schema: z.literal('idunn.certificate/v1'),
   name: z.string(),
   targets: z.array(z.string()),
-  /** A certificate is stored that has not expired. */
+  /** An unexpired certificate is stored. */
   valid: z.boolean(),
-  /** An order runs, or waits for its turn. */
+  /** An order is running or queued. */
   ordering: z.boolean(),
   /** `null` while `ordering`. */
   nextOrderAt: instant.nullable(),
@@ -20,7 +20,7 @@ export const certificateAnswer = z.object({
       challenge: z.enum(['http-01', 'tls-alpn-01']).nullable(),
     })
     .nullable(),
-  /** Orders that failed in a row, and why the last one did. */
+  /** The number of consecutive failed orders. `failure` says why the last one failed. */
   failures: z.int(),
   failure: refusal.nullable(),
 });

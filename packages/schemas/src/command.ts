@@ -1,13 +1,13 @@
 import { z } from 'zod';
 
-/** Names that reach file names and record ids: what a target, profile or operation may be called. */
+/** A valid name for a target, profile or operation. These names appear in file names and record ids. */
 export const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'a name is up to 63 of a-z, 0-9 and -');
 
 export const operationId = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/, 'an operation id is up to 128 of A-Za-z0-9._:-');
 
-/** Why somebody asks, in their own words: one line. Every request that is recorded may carry it. */
+/** The caller's reason for the request, as one line of free text. Every recorded request may carry one. */
 export const reasonShape = {
   reason: z.exactOptional(
     z
@@ -25,13 +25,13 @@ export const expectShape = {
 const asked = {
   ...reasonShape,
   ...expectShape,
-  /** The caller's own id for this exact request; a repeat returns the first answer (F24, I12). */
+  /** The caller's own id for this exact request. A repeated request returns the first response (F24, I12). */
   operationId,
   target: name,
 };
 const withdrawn = { ...reasonShape, ...expectShape, operationId, transaction: z.string().min(1).max(255) };
 
-/** The beginning of a build, a commit, a release or an incarnation; `null`: the previous release. */
+/** A prefix of the id of a build, commit, release or incarnation. `null` means the previous release. */
 const retained = z
   .string()
   .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
@@ -39,7 +39,7 @@ const retained = z
 
 const sha256 = z.templateLiteral(['sha256:', z.string().regex(/^[0-9a-f]{64}$/)]);
 
-/** A prebuilt artifact, by the digest of its file. A `url` of `null`: it was uploaded. */
+/** A prebuilt artifact, identified by its file's digest. `url` is `null` if it was uploaded. */
 const broughtArtifact = z.strictObject({ id: name, sha256, url: z.string().max(2_048).nullable() });
 
 const artifacts = z.exactOptional(
@@ -49,14 +49,14 @@ const artifacts = z.exactOptional(
     .refine((list) => new Set(list.map(({ id }) => id)).size === list.length, 'each artifact is named once'),
 );
 
-/** The one pair of contract documents that may break, as a refusal named it. */
+/** The one pair of contract documents for which a breaking change is allowed, as a refusal identified it. */
 const allowance = { allowBreaking: z.exactOptional(sha256) };
 
 const choices = {
   artifacts,
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
-  /** The state that the target had is given up for whatever its root holds now. */
+  /** Abandons the target's previous state and accepts whatever its state root holds now. */
   newState: z.exactOptional(z.literal(true)),
   ...allowance,
 };
@@ -65,13 +65,13 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable(), ...choices }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
-  /** `file` is an absolute path of the daemon's machine. */
+  /** `file` is an absolute path on the daemon's machine. */
   z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance }),
   z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean() }),
-  /** Ends another transaction: before its fence, or in a phase that lasts too long. */
+  /** These end another transaction: `cancel` before its fence, `expire` in a phase that is taking too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),
 ]);
@@ -88,7 +88,7 @@ export const batchRequest = z
     ...expectShape,
     operationId,
     kind: z.enum(['up', 'restart', 'down', 'remove']),
-    /** What `status` and `history` call it. */
+    /** The batch's title in `status` and `history`. */
     title: z.string().regex(/^\P{Cc}{1,200}$/u, 'a title is one line of up to 200 characters'),
     targets: batchTargets,
     noCache: choices.noCache,
@@ -109,10 +109,10 @@ export const planRequest = z.strictObject({ target: name, ref: z.string().min(1)
 
 export const rollbackPlanRequest = z.strictObject({ target: name, to: retained });
 
-/** The envelope is opened by the release room, which trusts nothing in it. */
+/** The release package opens the envelope and treats all of its content as untrusted. */
 export const authorizationRequest = z.strictObject({ target: name, envelope: z.json() });
 
-/** Takes a build in from an export: an absolute path of the daemon's machine. */
+/** Imports a build from an export. `directory` is an absolute path on the daemon's machine. */
 export const takeBuildRequest = z.strictObject({ target: name, directory: z.string().startsWith('/').max(4_096) });
 
 export const jobRunRequest = z.strictObject({ target: name, job: name, ...reasonShape });

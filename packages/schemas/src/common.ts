@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** ISO 8601 with milliseconds, in UTC. For people; order never comes from it (F29). */
+/** ISO 8601 with milliseconds, in UTC. For display only, never for ordering (F29). */
 export const instant = z.iso.datetime();
 
 /** `target@sha256:…`. */
@@ -8,7 +8,7 @@ export const incarnationKey = z.string().regex(/^[^@]+@sha256:[0-9a-f]{64}$/);
 
 export const digest = z.string().regex(/^sha256:[0-9a-f]{64}$/);
 
-/** One mistake in a file of the user's, with the line itself. */
+/** One error in a user's file, with the text of the line. */
 export const fault = z.object({
   file: z.string(),
   line: z.int().positive(),
@@ -26,21 +26,21 @@ export const refusal = z.object({
   detail: z.json().optional(),
 });
 
-/** A wait is never silent: on what, since when, until when, and what ends it (F2). */
+/** Every wait is reported: what it waits on, since when, until when, and what ends it (F2). */
 export const waitNote = z.object({
   what: z.string(),
   since: instant,
-  /** `null`: only the remedy ends it. */
+  /** `null` if the wait has no deadline and only the remedy ends it. */
   until: instant.nullable(),
   remedy: z.string(),
 });
 
 export const outcomeName = z.enum([
   'admitted',
-  /** Continuity brought back what was admitted. */
+  /** Continuity restarted the admitted release. */
   'restored',
   'unchanged',
-  /** A command that admits nothing has done its work. */
+  /** A command that admits nothing has completed. */
   'done',
   'rejected',
   'aborted',
@@ -59,7 +59,7 @@ export type Problem = z.infer<typeof problem>;
 export type WaitNoteAnswer = z.infer<typeof waitNote>;
 export type OutcomeNameAnswer = z.infer<typeof outcomeName>;
 
-/** How a target makes room for its next build; an outage by design says why. */
+/** How a target switches to its next build. A strategy with planned downtime gives the reason. */
 export const rollout = z.discriminatedUnion('strategy', [
   z.object({ strategy: z.literal('candidate-then-promote') }),
   z.object({ strategy: z.literal('stop-then-start'), reason: z.string() }),

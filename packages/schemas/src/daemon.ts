@@ -7,16 +7,16 @@ import { dossier, type SealedReleaseAnswer } from './sealed.ts';
 import type { IncarnationStatus, TargetStatus } from './status.ts';
 import type { TransactionAnswer } from './transaction.ts';
 
-/** Who answers on a socket. `api` rises when an answer's shape changes in a way that old readers cannot take. */
+/** Identifies the daemon on a socket. `api` increases when a response changes in a way that breaks old clients. */
 export const version = z.object({
   schema: z.literal('idunn.version/v1'),
   api: z.int(),
   version: z.string(),
-  /** Tells two builds of one version apart. Like the next two, it is absent from a daemon before `idunn upgrade`. */
+  /** Distinguishes two builds of one version. Daemons that predate `idunn upgrade` omit this field and the next two. */
   build: z.exactOptional(z.string()),
-  /** The format of its record store. */
+  /** The format of the daemon's record store. */
   storeFormat: z.exactOptional(z.int()),
-  /** The helpers that do not run its build yet. */
+  /** The helpers that do not run the daemon's build yet. */
   outdated: z.exactOptional(z.array(z.string())),
   fleet: z.string(),
   machine: z.string(),
@@ -24,7 +24,7 @@ export const version = z.object({
   pid: z.int(),
   node: z.string(),
   startedAt: instant,
-  /** Of the helpers that outlive the daemon: `null` while one is not running. */
+  /** The pids of the helpers that outlive the daemon. A pid is `null` while that helper is not running. */
   helpers: z.object({
     routerPid: z.int().nullable(),
     observerPid: z.int().nullable(),
@@ -50,12 +50,12 @@ export const logLine = z.object({
   process: z.string(),
   /** Where the target has several. */
   replica: z.exactOptional(z.int()),
-  /** All that is known of when the line was written. */
+  /** The line was written between these two times. Nothing more exact is known. */
   writtenAfter: instant,
   writtenBefore: instant,
 });
 
-/** Stands after the lines that were there; `activation` is the newest launch that they were taken from. */
+/** Marks the end of the existing lines. `activation` is the newest launch that they came from. */
 export const logEnd = z.object({ schema: z.literal('idunn.log-end/v1'), target: z.string(), activation: z.string() });
 
 export const logLines = z.object({
@@ -71,20 +71,20 @@ export const inspect = z.object({
   kind: z.enum(['target', 'transaction', 'release', 'incarnation', 'authorization']),
   id: z.string(),
   value: z.json(),
-  /** What was sealed and what runs of it; `null` when nothing of it was sealed. */
+  /** What was sealed and what is running from it. `null` if nothing was sealed. */
   dossier: dossier.nullable(),
-  /** Only of a static release that is retained. */
+  /** Set only for a retained static release. */
   sitePlan: z.exactOptional(staticPlan),
-  /** Only of the transaction of a target's newest rollout. */
+  /** Set only for the transaction of a target's newest rollout. */
   staged: z.exactOptional(staged),
 });
 
-/** One thing that `idunn doctor` looked at. `unknown` is what could not be read, never a pass (I10). */
+/** One check of `idunn doctor`. `unknown` means that something could not be read, and never counts as a pass (I10). */
 export const doctorCheck = z.object({
   check: z.string(),
   verdict: z.enum(['good', 'note', 'bad', 'unknown']),
   detail: z.string(),
-  /** What to do, where there is something to do. */
+  /** What the user should do, if anything. */
   remedy: z.string().nullable(),
 });
 
@@ -98,14 +98,14 @@ export const key = z.object({
   /** Raw Ed25519 public key, base64. */
   publicKey: z.string(),
   createdAt: instant.nullable(),
-  /** Of the authority's key: the builder id under which it signs provenance. */
+  /** For the authority's key: the builder id under which it signs provenance. */
   builder: z.string().optional(),
 });
 
 export const keys = z.object({
   schema: z.literal('idunn.keys/v1'),
   keys: z.array(key),
-  /** Keys whose public record could not be read; not read is not absent (I10). */
+  /** Keys whose public record could not be read. Unreadable does not mean absent (I10). */
   unreadable: z.array(z.object({ name: z.string(), refusal: refusal.omit({ detail: true }) })),
 });
 

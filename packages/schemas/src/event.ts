@@ -2,10 +2,10 @@ import { z } from 'zod';
 import { instant, waitNote } from './common.ts';
 import { expectedPause, transactionResult } from './transaction.ts';
 
-/** `replica`: of a transaction of a further replica. */
+/** `replica` is set for a transaction of an additional replica. */
 const where = { at: instant, target: z.string(), replica: z.exactOptional(z.int()), transaction: z.string() };
 
-/** What happens, as it happens; `idunn up --json` prints one a line, the outcome last. */
+/** A live event. `idunn up --json` prints one per line, with the outcome last. */
 export const engineEvent = z.discriminatedUnion('event', [
   z.object({ ...where, event: z.literal('queued'), ahead: z.int() }),
   z.object({
@@ -14,13 +14,13 @@ export const engineEvent = z.discriminatedUnion('event', [
     phase: z.string(),
     tookMs: z.number().nullable(),
     note: z.string().nullable(),
-    /** Once, before the old version is stopped. */
+    /** Sent once, before the old version is stopped. */
     pause: z.exactOptional(expectedPause),
   }),
   z.object({ ...where, event: z.literal('wait'), wait: waitNote.nullable() }),
   z.object({ ...where, event: z.literal('progress'), step: z.string(), text: z.string() }),
   z.object({ ...where, event: z.literal('outcome'), ...transactionResult.shape }),
-  /** Something that a person should look at has begun, or has ended by itself. */
+  /** An incident, which an operator should look at, has opened or has closed by itself. */
   z.object({
     ...where,
     transaction: z.null(),
@@ -34,9 +34,9 @@ export const engineEvent = z.discriminatedUnion('event', [
 ]);
 
 /**
- * The last line of `idunn up --json`: an outcome, or the end of our looking on. What nobody measured is `null`, never
- * zero: a command that was refused began nothing, and one that we stopped looking at goes on. What names a transaction
- * and was refused has no target.
+ * The last line of `idunn up --json`: an outcome, or a note that the client stopped watching. A value that was not
+ * measured is `null`, never zero: a refused command started nothing, and an unwatched one is still running. A refused
+ * command that names a transaction has no target.
  */
 export const outcomeLine = z.object({
   ...where,
@@ -49,7 +49,7 @@ export const outcomeLine = z.object({
   durationMs: z.number().nullable(),
   ownMs: z.number().nullable(),
   requests: transactionResult.shape.requests.nullable(),
-  /** Where the batch tells the line, and no transaction: `waiting`, `skipped`. */
+  /** Set if the line comes from the batch and not from a transaction: `waiting` or `skipped`. */
   batch: z.exactOptional(z.string()),
 });
 

@@ -15,7 +15,7 @@ export const execRequest = z.strictObject({
   terminal: z.strictObject({ ...windowSize, type: word.max(64) }).nullable(),
 });
 
-/** What a caller sends to a command that runs. */
+/** Input that a caller sends to a running command. */
 export const execInput = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('stdin'), data: z.base64() }),
   z.strictObject({ kind: z.literal('end') }),
@@ -28,11 +28,11 @@ export const execInput = z.discriminatedUnion('kind', [
 
 const schema = z.literal('idunn.exec-event/v1');
 
-/** One line of the answer: `started` first, `ended` last. */
+/** One line of the response. `started` comes first and `ended` last. */
 export const execEvent = z.discriminatedUnion('event', [
   z.object({ schema, event: z.literal('started'), run: z.string(), activation: z.string(), terminal: z.boolean() }),
   z.object({ schema, event: z.enum(['stdout', 'stderr']), data: z.base64() }),
-  /** `refusal`: why Idunn ended it; `null` if it exited by itself. */
+  /** `refusal` says why Idunn stopped the command. It is `null` if the command exited by itself. */
   z.object({ schema, event: z.literal('ended'), exitCode: z.int().nullable(), refusal: refusal.nullable() }),
 ]);
 

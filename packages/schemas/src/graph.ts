@@ -6,7 +6,7 @@ const need = {
   kind: z.enum(['bootstrap', 'required', 'optional', 'shared-infrastructure', 'private', 'external']),
   capability: z.string(),
   schema: z.string(),
-  /** `null`: outside the fleet, or none. */
+  /** `null` if the provider is outside the fleet or there is none. */
   provider: z.string().nullable(),
 };
 const probed = { address, timeoutMs: z.number() };
@@ -27,14 +27,14 @@ export const graphContract = z.object({
 export const dependencyStatus = z.object({
   ...need,
   address: address.nullable(),
-  /** By the observer's word, or by a probe. */
+  /** As reported by the observer or by a probe. */
   ready: z.boolean(),
-  /** Why it is not. */
+  /** Why the dependency is not ready. */
   because: z.string().nullable(),
 });
 export type DependencyStatus = z.infer<typeof dependencyStatus>;
 
-/** Targets with everything that they need. */
+/** Targets with all their dependencies. */
 export const graph = z.object({
   schema: z.literal('idunn.graph/v1'),
   fleet: z.string(),
@@ -45,22 +45,25 @@ export const graph = z.object({
       /** The admitted commit. */
       expected: z.string().nullable(),
       ready: z.boolean(),
-      /** Of the transaction at work. */
+      /** The phase of the running transaction. */
       phase: z.string().nullable(),
-      /** Whose declarations these are. */
+      /** Where these declarations come from. */
       from: z.enum(['transaction', 'admitted', 'source']),
       capabilities: z.array(z.object({ name: z.string(), schema: z.string(), compatible: names })),
       dependencies: z.array(dependencyStatus),
       after: names,
       before: names,
       conflicts: names,
-      /** Providers that are not Ready, and conflicting targets that run. Without a provider, the capability. */
+      /**
+       * Providers that are not Ready, and conflicting targets that are running. A capability with no provider is listed
+       * by its own name.
+       */
       blockedBy: names,
-      /** Why its source cannot be read, or a provider not be chosen. */
+      /** Why the target's source cannot be read, or why no provider can be chosen. */
       refusal: refusal.nullable(),
     }),
   ),
-  /** Why `up` would refuse those of the subject that do not run. */
+  /** Why `up` would refuse the requested targets that are not running. */
   refusal: refusal.nullable(),
 });
 export type GraphAnswer = z.infer<typeof graph>;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { digest, instant } from './common.ts';
 
-/** One entry of the append-only history as it is kept, with its instant beside it. Entries chain by digest. */
+/** One stored entry of the append-only history, plus its formatted time. Entries are chained by digest. */
 export const historyEntry = z.object({
   schema: z.literal('idunn.history/v1'),
   sequence: z.int(),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { instant } from './common.ts';
 
-/** Incidents of the fleet or of one target: those that are over first, then the open ones, each the oldest first. */
+/** The incidents of the fleet or of one target. Closed ones come first, then open ones, each group oldest first. */
 export const incidents = z.object({
   schema: z.literal('idunn.incidents/v1'),
   fleet: z.string(),
@@ -9,14 +9,14 @@ export const incidents = z.object({
     z.object({
       id: z.string(),
       code: z.string(),
-      /** The target; `_fleet` of what concerns all of them. */
+      /** The target, or `_fleet` for an incident that concerns all targets. */
       subject: z.string(),
       since: instant,
-      /** `null`: it is open. */
+      /** `null` while the incident is open. */
       closedAt: instant.nullable(),
       detail: z.string(),
       remedy: z.string(),
-      /** The notifiers have it. */
+      /** The incident was delivered to the notifiers. */
       told: z.boolean(),
     }),
   ),

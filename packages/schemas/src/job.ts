@@ -7,10 +7,10 @@ export const jobStatus = z.object({
   job: z.string(),
   schedule: z.string(),
   timeZone: z.string(),
-  /** In the past while a missed time waits; `null` while the target is down. */
+  /** In the past while a missed run is pending. `null` while the target is down. */
   nextAt: instant.nullable(),
   current: z.object({ ...run, state: z.enum(['waiting', 'running']), since: instant }).nullable(),
-  /** The last attempts that have ended, the newest first. */
+  /** The most recent finished attempts, newest first. */
   recent: z.array(
     z.object({
       ...run,
@@ -29,7 +29,7 @@ export const jobRun = z.object({
   target: z.string(),
   job: z.string(),
   run: z.string(),
-  /** Its last attempt; `null` until it is over. */
+  /** The run's last attempt. `null` until the run has finished. */
   result: jobStatus.shape.recent.element.nullable(),
 });
 

@@ -24,7 +24,7 @@ const rung = z.object({
 export const ladderAnswer = z.object({
   schema: z.literal('idunn.ladder-view/v1'),
   file: z.string(),
-  /** `null`: places.yaml beside the file, if there is one. */
+  /** `null` means places.yaml next to the file, if it exists. */
   places: z.string().nullable(),
   topology: z.object({
     apiVersion: z.literal('idunn.topology/v1'),

@@ -6,17 +6,17 @@ import { status, targetStatus } from './status.ts';
 export const fleetStatus = status.omit({ targets: true });
 
 /**
- * One message of `GET /v1/live`. A reader that applies each in order holds what `GET /v1/status` would answer. Its copy
- * is whole only after a message with `complete`; that one carries the id to resume from.
+ * One message of `GET /v1/live`. A client that applies the messages in order holds what `GET /v1/status` would return.
+ * Its copy is complete only after a message with `complete`, which carries the id to resume from.
  */
 export const liveMessage = z.object({
   schema: z.literal('idunn.live/v1'),
-  /** When the daemon last read a part of the status. A message without a change comes every 2 s or so. */
+  /** When the daemon last read a part of the status. If nothing changes, a message is still sent about every 2 s. */
   at: instant,
-  /** The reader forgets every target that it holds: all follow again. */
+  /** The client must discard all its targets. They are all sent again. */
   reset: z.exactOptional(z.literal(true)),
   fleet: z.exactOptional(fleetStatus),
-  /** Those that are new or have changed, at most 100 in one message. */
+  /** New or changed targets, at most 100 per message. */
   targets: z.array(targetStatus),
   removed: z.array(z.string()),
   complete: z.boolean(),

@@ -1,41 +1,41 @@
 import { z } from 'zod';
 import { instant, refusal } from './common.ts';
 
-/** `invited`: no agent has joined yet. `silent` says nothing about the programs there (I10). */
+/** `invited`: no agent has joined yet. `silent` implies nothing about the programs on that machine (I10). */
 export const machineState = z.enum(['invited', 'attached', 'silent', 'removed']);
 
-/** The other machine that a target runs on. */
+/** The remote machine that a target runs on. */
 export const targetMachine = z.object({
   name: z.string(),
   state: machineState,
-  /** `null` unless it is silent. Never earlier than the daemon began to listen. */
+  /** `null` unless the machine is silent. Never earlier than the time when the daemon started listening. */
   silentSince: instant.nullable(),
 });
 
 /** A machine with an agent. The machines of a region are in `regionAnswer`. */
 export const machineAnswer = targetMachine.extend({
-  /** These two are what its agent said last; `null` before it first attached. */
+  /** The agent last reported this field and the next. Both are `null` until it first attaches. */
   system: z.string().nullable(),
   agentVersion: z.string().nullable(),
-  /** `null`: this daemon has not heard it. */
+  /** `null` if this daemon has not heard from the agent. */
   heardAt: instant.nullable(),
-  /** Until when its join code works; `null` when none is open. */
+  /** When the machine's join code expires. `null` if it has no open code. */
   invitedUntil: instant.nullable(),
-  /** It was removed with the statement that nothing runs there. */
+  /** An operator removed the machine and declared that nothing runs on it. */
   destroyed: z.boolean(),
   targets: z.array(z.string()),
 });
 
 export const machineList = z.object({
   schema: z.literal('idunn.machines/v1'),
-  /** `null` without `[machines]` in fleet.toml. `problem`: why the daemon does not listen. */
+  /** `null` without `[machines]` in fleet.toml. `problem` says why the daemon is not listening. */
   listener: z.object({ url: z.string(), problem: refusal.nullable() }).nullable(),
   /** Messages that the daemon dropped since it started: not signed by the expected key, or out of order. */
   dropped: z.int(),
   machines: z.array(machineAnswer),
 });
 
-/** The only answer that holds a join code. */
+/** The only response that contains a join code. */
 export const machineInvitation = z.object({
   schema: z.literal('idunn.machine-invitation/v1'),
   name: z.string(),
@@ -48,7 +48,7 @@ export const machineRemoval = z.object({
   schema: z.literal('idunn.machine-removal/v1'),
   name: z.string(),
   destroyed: z.boolean(),
-  /** Those that had a process there. Unless the machine is destroyed, their programs may run on. */
+  /** The targets that had a process on the machine. Unless it is destroyed, their programs may still be running. */
   targets: z.array(z.string()),
 });
 

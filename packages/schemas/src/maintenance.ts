@@ -3,14 +3,14 @@ import { reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';
 import type { NamedBucket, OffsiteFetched, StoredBackup, TargetRecovery } from './offsite.ts';
 
-/** `build` is `null` for a daemon that does not name its build, and whose files have been replaced. */
+/** `build` is `null` for a daemon that does not report its build and whose files have been replaced. */
 const idunnVersion = z.object({ version: z.string().max(64), build: z.string().max(64).nullable() });
 
-/** What a command has done to the fleet beside its daemon, for the history. */
+/** Records in the history what a command did to the fleet outside the daemon. */
 export const maintenanceRequest = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.enum(['upgrade.done', 'upgrade.failed']),
-    /** An upgrade is entered once, however often it is told. */
+    /** An upgrade is recorded once, however often it is reported. */
     upgrade: z.string().max(128),
     back: z.boolean(),
     from: idunnVersion.nullable(),
@@ -37,7 +37,7 @@ export const upgrade = z.object({
   to: idunnVersion,
   /** Helpers that still run the former version. */
   outdated: z.array(z.string()),
-  /** Where the newer records were put, if older ones came back. */
+  /** Where the newer records were moved, if older ones were restored. */
   recordsAside: z.string().nullable(),
   refusal: refusal.nullable(),
 });
@@ -48,7 +48,7 @@ export const fleetBackup = z.object({
   bytes: z.int(),
   fleet: z.string(),
   takenAt: instant,
-  /** The first things that were left out or not copied faithfully. */
+  /** The first few entries that were omitted or not copied exactly. */
   flaws: z.array(z.string()),
   digest,
 });
@@ -57,17 +57,17 @@ export const fleetRestore = z.object({
   schema: z.literal('idunn.fleet-restore/v1'),
   backup: fleetBackup,
   directory: z.string(),
-  /** Whether the fleet's releases are here, so that the daemon goes on with what the records have admitted. */
+  /** Whether the fleet's releases are on this machine, so the daemon can resume what the records show as admitted. */
   resumes: z.boolean(),
-  /** Configuration files that were here with other content, and stay. */
+  /** Configuration files that already existed with different content and were kept. */
   kept: z.array(z.string()),
-  /** Where the records and keys that were here have been put. */
+  /** Where the previous records and keys were moved. */
   replaced: z.string().nullable(),
   /** `missing`: paths that the binding names and this machine lacks. */
   targets: z.array(
     z.object({
       target: z.string(),
-      /** The other machine that its binding names. Its programs may still run there. */
+      /** The remote machine that the target's binding names. The target's programs may still be running there. */
       machine: z.exactOptional(z.string()),
       stateRoot: z.string().nullable(),
       missing: z.array(z.object({ field: z.string(), path: z.string() })),
@@ -81,17 +81,17 @@ export type Upgrade = z.infer<typeof upgrade>;
 export type FleetBackup = z.infer<typeof fleetBackup>;
 export type FleetRestore = z.infer<typeof fleetRestore>;
 
-/** What a version makes of a fleet's files and records. */
+/** The result of checking a fleet's files and records with one version of Idunn. */
 export interface FleetCheck {
   /** The files that have faults. */
   readonly faulty: readonly { readonly file: string; readonly line: number; readonly message: string }[];
-  /** Of the record store as it is now; `null` if there is none. */
+  /** The current format of the record store. `null` if there is no store. */
   readonly storeFormat: number | null;
   /** Why the version cannot read the records; `null` if it can. */
   readonly unreadable: string | null;
-  /** Absent from the answer of a version that would start a revoked build. */
+  /** Absent if the version would start a revoked build. */
   readonly knowsRevocations?: true;
-  /** The targets on other machines. Absent from the answer of a version that would take them for its own. */
+  /** The targets on other machines. Absent if the version would treat them as local. */
   readonly elsewhere?: readonly string[];
 }
 
@@ -102,15 +102,17 @@ export interface FleetRecovery {
   readonly targets: readonly TargetRecovery[];
 }
 
-/** What the command has done by a program of the daemon's package, with or without a daemon. */
+/**
+ * Operations that the CLI delegates to a program in the daemon's package. They work with or without a running daemon.
+ */
 export interface MaintenanceOrders {
   /** Reads the files, and a copy of the records. */
   check: { ask: null; answer: FleetCheck };
-  /** Keeps a verified copy of the records as a build has left them. */
+  /** Saves a verified copy of the records as a build left them. */
   saveRecords: { ask: { readonly build: string }; answer: null };
   /** What `returnRecords` would lose, as `SUBJECT KIND`; `null` if the build has no copy. */
   recordedSince: { ask: { readonly build: string }; answer: readonly string[] | null };
-  /** Puts a build's copy back, if it has one. Answers where the store went. */
+  /** Restores a build's saved records, if there are any. Returns where the current store was moved. */
   returnRecords: { ask: { readonly build: string }; answer: string | null };
   /** Undoes `returnRecords`. */
   regainRecords: { ask: { readonly build: string; readonly aside: string }; answer: null };
@@ -120,28 +122,33 @@ export interface MaintenanceOrders {
     ask: { readonly file: string; readonly confirm: string | null; readonly reason: string | null };
     answer: FleetRestore;
   };
-  /** Decrypts a backup of the fleet's bucket into `directory`. `name`: a subject for its newest, or a file's name. */
+  /**
+   * Decrypts a backup from the fleet's bucket into `directory`. `name` is a file name, or a subject to select its
+   * newest backup.
+   */
   fetch: {
     ask: { readonly name: string; readonly keys: readonly string[]; readonly directory: string };
     answer: OffsiteFetched;
   };
-  /** Restores the fleet's own backup from a bucket. Until that is done, a repeat only reads the bindings anew. */
+  /**
+   * Restores the fleet's own backup from a bucket. Until the recovery ends, a repeated call only rereads the bindings.
+   */
   recover: {
     ask: {
       readonly bucket: NamedBucket;
       readonly keys: readonly string[];
       readonly source: string | null;
-      /** Names of backups that are passed over for the ones before them. */
+      /** Names of backups to skip in favor of earlier ones. */
       readonly skip: readonly string[];
       readonly confirm: string | null;
     };
     answer: FleetRecovery;
   };
-  /** Decrypts a target's backup for a recovery, in place of the one before. Answers the file. */
+  /** Decrypts a target's backup for a recovery, replacing the previous one. Returns the file's path. */
   fetchForRecovery: {
     ask: { readonly bucket: NamedBucket; readonly keys: readonly string[]; readonly backup: StoredBackup };
     answer: string;
   };
-  /** Deletes the decrypted backup, and the plan too if all is done. */
+  /** Deletes the decrypted backup. If the recovery is complete, also deletes the plan. */
   endRecovery: { ask: { readonly isDone: boolean }; answer: null };
 }

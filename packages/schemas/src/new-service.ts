@@ -11,7 +11,7 @@ const below = line.refine(
   'a relative path without ".." and without a last slash',
 );
 
-/** A repository, and what the person says in place of a guess. No field is configuration text. */
+/** A repository, and the user's overrides for the guesses. No field contains raw configuration text. */
 export const serviceWishes = z.strictObject({
   /** An absolute path on the daemon's machine, or an https address. */
   origin: line,
@@ -27,26 +27,26 @@ export const serviceWishes = z.strictObject({
 });
 export type ServiceWishes = z.infer<typeof serviceWishes>;
 
-/** `digest` is that of the draft which the person saw. */
+/** `digest` identifies the draft that the user saw. */
 export const addServiceRequest = z.strictObject({ ...reasonShape, wishes: serviceWishes, digest: z.string() });
 
 const file = z.object({ path: z.string(), text: z.string() });
 
-/** What adding a repository as a service comes to. */
+/** A preview of adding a repository as a service. */
 export const serviceDraft = z.object({
   schema: z.literal('idunn.service-draft/v1'),
   target: z.string(),
   ref: z.string(),
   commit: z.string(),
-  /** `committed: false`: the binding holds it as its fallback. */
+  /** If `committed` is false, the binding contains the recipe as its fallback. */
   recipe: file.extend({ committed: z.boolean() }),
   binding: file,
-  /** Of the binding's text. */
+  /** The digest of the binding's text. */
   digest: z.string(),
   guesses: z.array(z.object({ what: z.string(), because: z.string() })),
   doubts: z.array(z.object({ what: z.string(), remedy: z.string() })),
   grants: z.array(z.object({ what: z.string(), value: z.string() })),
-  /** With any of these two, it cannot be added. */
+  /** The service cannot be added while there are faults or obstacles. */
   faults: z.array(fault),
   obstacles: z.array(refusal),
 });

@@ -5,7 +5,7 @@ import { bucketCredentials } from './region.ts';
 
 export const offsiteInitRequest = z.strictObject({
   bucket: z.string().max(2_048),
-  /** What is left out stays as `[offsite]` has it. */
+  /** Omitted fields keep their values from `[offsite]`. */
   credentials: z.exactOptional(bucketCredentials),
   caFile: z.exactOptional(z.string().max(4_096).nullable()),
   recipients: z.exactOptional(z.array(z.string().max(4_096)).min(1).max(16)),
@@ -20,10 +20,10 @@ const storedBackup = z.object({
   name: z.string(),
   /** A target, or `ID.fleet` for the fleet's own backup. */
   subject: z.string(),
-  /** The folder of the fleet and that of the machine which uploaded it. */
+  /** The fleet's folder, and the folder of the machine that uploaded the backup. */
   source: z.string(),
   takenAt: instant,
-  /** By the store's clock. Only where that is before `takenAt`, because the machine's clock was ahead. */
+  /** By the object store's clock. Set only if it is before `takenAt`, because the machine's clock was ahead. */
   uploadedAt: z.exactOptional(instant),
   bytes: z.int(),
 });
@@ -35,11 +35,11 @@ export const offsite = z.object({
   /** This machine's folder. */
   source: z.string(),
   schedule: z.object({ cron: z.string(), timeZone: z.string(), keepDays: z.int(), nextAt: instant.nullable() }),
-  /** Newest first, also those of the fleet's earlier machines. */
+  /** Newest first. Includes backups from the fleet's earlier machines. */
   backups: z.array(storedBackup),
   /** Files of this machine that are still to be uploaded. */
   waiting: z.array(z.string()),
-  /** What a new machine would need beside the bucket, in sentences. */
+  /** Sentences that describe what a new machine would need in addition to the bucket. */
   lacks: z.array(z.string()),
 });
 
@@ -70,27 +70,29 @@ export type Offsite = z.infer<typeof offsite>;
 export type OffsiteFetched = z.infer<typeof offsiteFetched>;
 export type OffsiteRestore = z.infer<typeof offsiteRestore>;
 
-/** A bucket as a command names it, for a machine that has no fleet yet. */
+/** A bucket given on the command line, for a machine that has no fleet yet. */
 export interface NamedBucket {
   readonly url: string;
   readonly credentials: 'instance-role' | { readonly text: string };
   readonly caFile?: string;
 }
 
-/** What is to be done for one target on a new machine. */
+/** The recovery plan for one target on a new machine. */
 export interface TargetRecovery {
   readonly target: string;
-  /** The first fault of its binding. Then nothing says whether it has data that must come first. */
+  /**
+   * The first fault in the target's binding. With a fault, it is unknown whether the target has data to restore first.
+   */
   readonly fault: string | null;
-  /** Whether it ran when the fleet was backed up. */
+  /** Whether the target was running when the fleet was backed up. */
   readonly wasUp: boolean;
-  /** The commit that served; `null` where the binding alone decides. */
+  /** The commit that was serving. `null` if the binding alone selects the commit. */
   readonly commit: string | null;
-  /** The other machine that its binding names. */
+  /** The remote machine that the target's binding names. */
   readonly machine: string | null;
   readonly isInRegion: boolean;
   /** `isClaimed`: the root holds a state that Idunn has owned. */
   readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;
-  /** Its origin, if that is a repository on this machine, and the Git bundle with its commits. */
+  /** The target's origin, if that is a local repository, and the Git bundle with its commits. */
   readonly repository: { readonly path: string; readonly ref: string; readonly bundle: string } | null;
 }

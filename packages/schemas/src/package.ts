@@ -5,7 +5,7 @@ import { digest, problem } from './common.ts';
 const name = z.string().min(1).max(512);
 const id = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
 
-/** `pack` makes the package of what a target serves, so that the caller can sign its digest before `push`. */
+/** `pack` packages the build that a target serves, so the caller can sign the package's digest before `push`. */
 export const packageRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('pack'), name, target: id, tenant: id.optional() }),
   z.strictObject({
@@ -24,18 +24,18 @@ export const packageAnswer = z.object({
   repository: z.string(),
   tag: z.string().nullable(),
   digest,
-  /** What the package says of itself. Only a deployment checks who signed that. */
+  /** As the package itself claims. Only a deployment checks who signed the claim. */
   build: digest,
   commit: z.string(),
   tenant: z.string().nullable(),
   referrers: z.int(),
-  /** Of the packed artifacts. */
+  /** The size of the packed artifacts. */
   bytes: z.int(),
-  /** What crossed the network for this request. */
+  /** The bytes transferred over the network for this request. */
   movedBytes: z.int(),
 });
 
-/** A line of the answer. The last one is the package or a refusal. */
+/** One line of the response. The last line is the package or a refusal. */
 export const packageEvent = z.discriminatedUnion('schema', [
   z.object({ schema: z.literal('idunn.package-progress/v1'), doneBytes: z.int(), totalBytes: z.int() }),
   packageAnswer,

@@ -26,11 +26,11 @@ export const plan = z.object({
     recipePath: z.string(),
     recipeBlob: z.string(),
     recipeDigest: digest,
-    /** Submodules, a submodule before those inside it. */
+    /** Submodules. Each comes before those nested in it. */
     gitlinks: z.array(gitlink),
     lfsPointers: z.enum(['refuse', 'keep']),
     outsideLinks: z.literal('omit').optional(),
-    /** By whose word the commit was selected; `null` unless `selection` is `signed-authorization`. */
+    /** The authorization that selected the commit. `null` unless `selection` is `signed-authorization`. */
     authorization: z
       .object({
         digest,
@@ -40,12 +40,12 @@ export const plan = z.object({
         build: digest.nullable(),
         notAfter: z.string(),
         envelope: z.json(),
-        /** The fleet that it was given for, where that is another member of the region. */
+        /** The fleet that the authorization was issued for, if that is another member of the region. */
         fleet: z.exactOptional(z.string()),
       })
       .nullable(),
     minimumRevision: z.string(),
-    /** Names and sources of the deploy keys and tokens that its origins were read with; never a value (F30). */
+    /** Names and sources of the deploy keys and tokens used to read the origins. Never a value (F30). */
     credentials: z.exactOptional(z.array(secret)),
   }),
   bindingDigest: digest,
@@ -57,11 +57,13 @@ export const plan = z.object({
   health,
   /** `null`: a process that hangs is an incident and is left alone. */
   continuity: z.object({ failedAfterMs: z.number().nullable() }),
-  /** Whose second freeze holds this deployment too. */
+  /** The steward whose separate freeze also holds this deployment. */
   steward: steward.nullable(),
   tenant: z.exactOptional(z.string()),
   state: state.nullable(),
-  /** How the build takes over a state of another schema. `kind: none`: the binding permits no way. */
+  /**
+   * How the build takes over a state with another schema. `kind: none` means that the binding permits no transition.
+   */
   transition: z.exactOptional(
     z.object({
       kind: z.enum(['none', 'migrate', 'fresh-root']),
@@ -79,7 +81,7 @@ export const plan = z.object({
       permitsIrreversible: z.boolean(),
     }),
   ),
-  /** Only of a gated start: the trial on a copy of the state before the fence. */
+  /** Set only for a gated start: the trial run on a copy of the state before the fence. */
   rehearsal: rehearsal.nullable(),
   route: route.nullable(),
   capabilities: z.array(capability),
@@ -91,11 +93,11 @@ export const plan = z.object({
   drainMs: z.number(),
   retainReleases: z.number(),
   signer: z.object({ keyId: z.string(), publicKey: z.string() }),
-  /** What the binding gives and the recipe does not ask for, as `environment.DEBUG`. */
+  /** What the binding grants but the recipe does not request, such as `environment.DEBUG`. */
   unasked: z.exactOptional(z.array(z.string())),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
-  /** The target is never built here. `artifacts` are those that were brought; a `url` of `null`: by upload. */
+  /** The target is never built here. `artifacts` lists the supplied artifacts. `url` is `null` for an uploaded one. */
   prebuilt: z.exactOptional(
     z.object({
       maxBytes: z.number(),
@@ -124,13 +126,13 @@ export const plan = z.object({
       }),
     }),
   ),
-  /** How many replicas the binding asks for; left out: one. */
+  /** How many replicas the binding asks for. Defaults to one. */
   replicas: z.exactOptional(z.int()),
   /** The service takes part in a region. `filesEveryMs: null`: its files are copied continuously. */
   region: z.exactOptional(region),
   /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
   waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
-  /** The next times of each job and of the backups. Only a preview has it, and only with a schedule. */
+  /** The next run times of each job and of the backups. Set only in a preview, and only if there is a schedule. */
   upcoming: z.exactOptional(
     z.array(
       z.object({
@@ -147,7 +149,7 @@ export const plan = z.object({
   /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
   stateChange: z.exactOptional(
     z.object({
-      /** `migrations` are places in `transition.migrations`, in the order of their run. */
+      /** `migrations` holds indexes into `transition.migrations`, in run order. */
       migration: z
         .object({
           kind: z.enum(['migrate', 'fresh-root']),
@@ -159,7 +161,7 @@ export const plan = z.object({
       refusal: refusal.nullable(),
     }),
   ),
-  /** How it differs from the admitted release. Only a preview has it, and it is no part of the recorded plan. */
+  /** How the plan differs from the admitted release. Set only in a preview, and not part of the recorded plan. */
   difference: z.exactOptional(
     z.object({
       release: digest,
@@ -175,7 +177,7 @@ export const plan = z.object({
 
 export type PlanAnswer = z.infer<typeof plan>;
 
-/** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
+/** The plan of a static release. It has the build fields, and `site` instead of all the process fields. */
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })

@@ -2,10 +2,13 @@ import { z } from 'zod';
 
 const commit = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/, 'the full id of a commit');
 
-/** The query of a push, whose body is a Git pack. A `preview` is kept for a plan; a plain `up` does not turn to it. */
+/**
+ * The query of a push, whose body is a Git pack. A `preview` push is kept for planning, and a plain `up` does not
+ * select it.
+ */
 export const pushQuery = z.strictObject({ commit, preview: z.enum(['true', 'false']).default('false') });
 
-/** Commits that the daemon has with all their history, and that a push may leave out. */
+/** Commits that the daemon already has with their full history. A push may omit them. */
 export const pushes = z.object({
   schema: z.literal('idunn.pushes-view/v1'),
   target: z.string(),

@@ -86,7 +86,7 @@ export const regionRequest = z.discriminatedUnion('action', [
     action: z.literal('init'),
     bucket: z.string().max(2_048),
     name: z.exactOptional(name),
-    /** Left out: those that `[region]` names already. */
+    /** Defaults to the credentials already in `[region]`. */
     credentials: z.exactOptional(bucketCredentials),
     ...entering,
   }),
@@ -111,10 +111,10 @@ export const regionJoined = z.object({
   machine: z.string(),
   address: z.string(),
   bucket: z.string(),
-  /** The fleet.toml that has `[region]` now. */
+  /** The fleet.toml that now contains `[region]`. */
   file: z.string(),
   tested: z.object({ writers: z.int(), rounds: z.int() }),
-  /** Only `init` answers it. */
+  /** Only `init` returns it. */
   code: maybeText,
 });
 
@@ -122,13 +122,13 @@ export const regionCode = z.object({ schema: z.literal('idunn.region-code/v1'), 
 
 const plannedMove = z.object({ service: z.string(), stamp: z.int(), from: z.string(), to: maybeText });
 
-/** What `drain`, `move` and `rebalance` came to. The daemon answers each move as `planned`. */
+/** The result of `drain`, `move` or `rebalance`. The daemon returns each move as `planned`. */
 export const regionMoves = z.object({
   schema: z.literal('idunn.region-moves/v1'),
   moves: z.array(
     plannedMove.extend({
       outcome: z.enum(['planned', 'moving', 'moved', 'stays']),
-      /** Why it stays, or what it waits for. */
+      /** Why the service stays, or what the move is waiting for. */
       note: maybeText,
       cut: cut.nullable(),
       arrival: arrival.nullable(),
@@ -170,13 +170,13 @@ export const regionBackup = z.object({
   stores: z.array(z.object({ id: z.string(), storedAt: instant })),
 });
 
-/** Sent only to a reader that asks for it. `target` is the service, or `_fleet`. */
+/** Sent only to a client that asks for it. `target` is the service, or `_fleet`. */
 export const regionEvent = z.object({
   event: z.literal('region'),
   at: instant,
   target: z.string(),
   transaction: z.null(),
-  /** The kind and the body of its entry in the history. */
+  /** The kind and body of the event's history entry. */
   kind: z.string(),
   body: z.json(),
 });
@@ -194,7 +194,7 @@ export type RegionBackup = z.infer<typeof regionBackup>;
 export type RegionDone = z.infer<typeof regionDone>;
 export type RegionEventAnswer = z.infer<typeof regionEvent>;
 
-/** What each action answers. */
+/** The result type of each action. */
 export interface RegionResults {
   readonly init: RegionJoined;
   readonly join: RegionJoined;

@@ -2,14 +2,14 @@ import { z } from 'zod';
 import { expectShape, reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';
 
-/** The longest that the daemon holds an answer back until a revoked build is gone. */
+/** The longest that the daemon delays a response while it waits for a revoked build to be gone. */
 export const RELEASE_WAIT_LIMIT_MS = 600_000;
 
 export const lifeState = z.enum(['admitted', 'retired', 'revoked']);
 
 const fact = z.exactOptional(z.string());
 
-/** What a target's policy says of a build now. A fact is absent where no rule verified it. */
+/** The current verdict of a target's policy on a build. A fact is absent if no rule verified it. */
 const trustVerdict = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('trusted'),
@@ -20,21 +20,21 @@ const trustVerdict = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('unknown'), why: refusal }),
 ]);
 
-/** The life of one build. */
+/** The lifecycle of one build. */
 export const buildLife = z.object({
   build: digest,
   state: lifeState,
-  /** Of its record, for `--if-generation`. */
+  /** The generation of the build's record, for `--if-generation`. */
   generation: z.int(),
   source: z.object({ commit: z.string(), tree: z.string(), recipe: digest }),
   package: z.exactOptional(digest),
-  /** The target that had it first; `null` if that is another tenant's. */
+  /** The first target that used the build. `null` if that target belongs to another tenant. */
   sealedFor: z.string().nullable(),
-  /** Who gave it its state, why and when. */
+  /** Who set the build's state, why and when. */
   actor: z.string(),
   reason: z.string().nullable(),
   since: instant,
-  /** It is retired now, and revoked as soon as no target serves it. */
+  /** The build is retired now, and is revoked as soon as no target serves it. */
   replacing: z.boolean(),
   /** Why the last `--replace` was given up. */
   failure: refusal.nullable(),
@@ -44,11 +44,11 @@ export const buildLife = z.object({
       role: z.enum(['serves', 'ending', 'candidate', 'retained']),
       /** What `--replace` would promote. */
       replacement: digest.nullable(),
-      /** Only in the answer about one build, and only where a rule of trust concerns it. */
+      /** Set only in the response for a single build, and only if a trust rule applies to it. */
       trust: z.exactOptional(trustVerdict),
     }),
   ),
-  /** Of a build that is revoked or being replaced: each target where it is not yet seen to be gone. */
+  /** For a build that is revoked or being replaced: each target where it is not yet confirmed gone. */
   unseen: z.array(z.object({ target: z.string(), waitsOn: z.string(), silent: z.exactOptional(z.literal(true)) })),
 });
 
@@ -64,7 +64,7 @@ export const lifeAnswer = z.object({
   ...buildLife.shape,
   /** Other builds of the same tree and recipe that a target uses and that are not revoked. */
   sameSource: z.array(digest),
-  /** In the answer to a command: whether it changed the record. */
+  /** In the response to a command: whether the command changed the record. */
   changed: z.exactOptional(z.boolean()),
 });
 
@@ -72,15 +72,15 @@ const withReason = { reason: reasonShape.reason.unwrap(), ...expectShape };
 
 export const revokeRequest = z.strictObject({
   ...withReason,
-  /** What happens where a target serves the build. Without it the request is then refused. */
+  /** What to do if a target is serving the build. If omitted, the request is refused in that case. */
   inUse: z.exactOptional(z.enum(['stop', 'replace'])),
-  /** How long the answer may wait for `unseen` to become empty; a minute by default. */
+  /** How long the response may wait for `unseen` to become empty. Defaults to one minute. */
   waitMs: z.exactOptional(z.int().min(0).max(RELEASE_WAIT_LIMIT_MS)),
 });
 
 export const retireRequest = z.strictObject({ ...reasonShape, ...expectShape });
 
-/** `generation`: as the requester has read it, so that no later revocation is taken back unseen. */
+/** `generation` is the value that the caller read, so the caller cannot unknowingly undo a later revocation. */
 export const admitRequest = z.strictObject({ ...withReason, generation: z.int().min(1) });
 
 export type BuildLife = z.infer<typeof buildLife>;

@@ -11,15 +11,15 @@ export const releases = z.object({
       build: digest,
       commit: z.string(),
       release: digest,
-      /** Of a static release, which has no incarnation: `TARGET@RELEASE`. */
+      /** For a static release, which has no incarnation, this is `TARGET@RELEASE`. */
       incarnation: incarnationKey,
-      /** Of a static release. */
+      /** Set only for a static release. */
       directory: z.exactOptional(z.string()),
       /** A rollback that names no release goes to `previous`. `down` served until the target was taken down. */
       role: z.enum(['admitted', 'down', 'previous', 'earlier']),
-      /** Left out while the build is admitted. */
+      /** Omitted while the build is admitted. */
       state: z.exactOptional(lifeState),
-      /** Of its latest admission. */
+      /** The time of the release's latest admission. */
       admittedAt: instant,
       actor: z.string().nullable(),
       reason: z.string().nullable(),

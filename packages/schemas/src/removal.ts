@@ -6,7 +6,7 @@ export const removal = z.object({
   schema: z.literal('idunn.removal/v1'),
   target: z.string(),
   deleteState: z.boolean(),
-  /** The files and directories of its state: what `deleteState` deletes. */
+  /** The files and directories of the target's state, which `deleteState` deletes. */
   stores: z.array(z.string()),
   leaves: z.array(
     z.object({
@@ -17,7 +17,7 @@ export const removal = z.object({
   ),
 });
 
-/** `removed`: the fleet's files are to be deleted next, so every target must have been removed. */
+/** `removed` means that the fleet's files will be deleted next, so every target must already be removed. */
 export const fleetEndRequest = z.strictObject({ removed: z.boolean(), ...reasonShape });
 
 /** The programs that were asked to exit, with their process ids. */

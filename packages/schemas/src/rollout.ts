@@ -15,7 +15,7 @@ const rules = z.object({
 
 const shareOf = z.enum(['clients', 'connections', 'reads', 'none']);
 
-/** What one side did in a window. `success` and `p95Ms` are `null` without an answer. */
+/** One side's request counts in a window. `success` and `p95Ms` are `null` if there was no response. */
 const counts = z.object({
   requests: z.int(),
   good: z.int(),
@@ -44,7 +44,7 @@ export const staged = z.object({
   rules,
   shareOf,
   stage: z.int(),
-  /** Per cent of the traffic that the router was last seen to give the candidate. */
+  /** The candidate's share of the traffic in percent, as last observed at the router. */
   share: z.number(),
   /** `null` while nothing is counted. */
   window: z.object({ elapsedMs: z.number(), lengthMs: z.number(), ...sides }).nullable(),
@@ -56,7 +56,7 @@ export const staged = z.object({
       because: z.string(),
       window: z.int(),
       counts: z.exactOptional(z.object(sides)),
-      /** Left out where Idunn decided. */
+      /** Omitted if Idunn made the decision. */
       by: z.exactOptional(z.string()),
       operation: z.exactOptional(z.string()),
       at: instant,
@@ -72,7 +72,7 @@ export const rolloutAnswer = z.object({ schema: z.literal('idunn.rollout-view/v1
 /** A line of `idunn up --json` while its rollout runs. */
 export const rolloutLine = z.object({ event: z.literal('rollout'), at: instant, ...staged.shape });
 
-/** The policy in the preview of a plan. `shareOf` is `null` where nothing serves that could be compared with. */
+/** The policy in a plan preview. `shareOf` is `null` if there is no incumbent to compare with. */
 export const plannedPolicy = z.object({
   name: z.string(),
   digest,
@@ -82,7 +82,7 @@ export const plannedPolicy = z.object({
 
 export const steerVerb = z.enum(['pause', 'resume', 'advance', 'abort']);
 
-/** With `revision` it is taken only while the rollout still has that one. */
+/** If `revision` is set, the request is accepted only while the rollout is still at that revision. */
 export const steerRequest = z.strictObject({
   ...reasonShape,
   ...expectShape,
@@ -90,7 +90,7 @@ export const steerRequest = z.strictObject({
   revision: z.exactOptional(z.int().min(0)),
 });
 
-/** `all`: past every stage, to the handover. */
+/** `all` skips every remaining stage and goes to the handover. */
 export const advanceRequest = steerRequest.extend({ all: z.exactOptional(z.boolean()) });
 
 export const steerReceipt = z.object({

@@ -10,7 +10,7 @@ export const inMaintenance = z.object({ since: z.string(), actor: z.string(), re
 export const routeMaintenance = z.object({
   schema: z.literal('idunn.route-maintenance/v1'),
   target: z.string(),
-  /** `null`: it is off. */
+  /** `null` if maintenance is off. */
   maintenance: inMaintenance.nullable(),
   changed: z.boolean(),
 });
@@ -19,22 +19,22 @@ export type RouteMaintenance = z.infer<typeof routeMaintenance>;
 export const accessLine = z.discriminatedUnion('schema', [
   z.object({
     schema: z.literal('idunn.access-line/v1'),
-    /** When the answer ended. */
+    /** When the response ended. */
     at: z.string(),
     client: z.string(),
     method: z.string(),
     host: z.string(),
-    /** Without its query. */
+    /** The path without its query string. */
     path: z.string(),
-    /** 499: the client left before the answer began. */
+    /** 499 means that the client disconnected before the response began. */
     status: z.int(),
-    /** Of the answer's body. */
+    /** The size of the response body. */
     bytes: z.int(),
     durationMs: z.number(),
   }),
-  /** So many requests are not in the log, because its disk was too slow or full. */
+  /** The number of requests missing from the log because its disk was too slow or full. */
   z.object({ schema: z.literal('idunn.access-gap/v1'), at: z.string(), dropped: z.int() }),
-  /** It follows the lines that were there. */
+  /** Marks the end of the existing lines. */
   z.object({ schema: z.literal('idunn.access-end/v1') }),
 ]);
 export type AccessLine = z.infer<typeof accessLine>;

@@ -2,15 +2,15 @@ import { z } from 'zod';
 import { digest, incarnationKey, instant } from './common.ts';
 import { plan } from './plan.ts';
 
-/** One thing that was looked at anew. `unknown` is what could not be looked at, never a pass (I10). */
+/** The result of one fresh check. `unknown` means that the check could not run, and never counts as a pass (I10). */
 export const verifyCheck = z.object({
   check: z.string(),
   verdict: z.enum(['ok', 'differs', 'unknown']),
-  /** What was seen, or why nothing was. */
+  /** What was observed, or why nothing could be observed. */
   detail: z.string(),
 });
 
-/** What is admitted, checked again from the commit to the running process. */
+/** The admitted release, verified again from the commit to the running process. */
 export const verify = z.object({
   schema: z.literal('idunn.verify/v1'),
   target: z.string(),
@@ -50,7 +50,7 @@ export const sealedRelease = z.object({
       ),
     }),
   ),
-  /** Digest of the signed provenance statement beside the release. */
+  /** The digest of the signed provenance statement stored next to the release. */
   provenance: digest,
   /** Key id of the builder. */
   sealedBy: z.string(),
@@ -81,7 +81,7 @@ export const dossier = z.object({
   release: sealedRelease,
   /** `null` when it is not the admitted incarnation. */
   process: observedProcess.nullable(),
-  /** The observer's receipt that it was admitted on; `null` when it is not the admitted incarnation. */
+  /** The observer's receipt that the admission was based on. `null` if this is not the admitted incarnation. */
   receipt: z.string().nullable(),
 });
 

@@ -7,7 +7,7 @@ const value = z
   .base64()
   .refine((text) => Buffer.byteLength(text, 'base64') <= SECRET_LIMIT_BYTES, `at most ${SECRET_LIMIT_BYTES} bytes`);
 
-/** The only document that holds values. No answer does (F30). */
+/** The only document that contains secret values. No response does (F30). */
 export const setSecretsRequest = z.strictObject({
   ...reasonShape,
   secrets: z
@@ -34,7 +34,7 @@ export const secretList = z.object({
       source: z.enum(['stored', 'file', 'command']),
       /** The binding takes the secret from this source. */
       bound: z.boolean(),
-      /** `null`, as the next two, where no value is stored. */
+      /** This field and the next two are `null` if no value is stored. */
       version: z.int().nullable(),
       changedAt: z.string().nullable(),
       changedBy: z.string().nullable(),
@@ -54,7 +54,7 @@ export const secretChanges = z.object({
       bound: z.boolean(),
       /** The admitted release reads it when it starts. */
       inUse: z.boolean(),
-      /** The admitted targets that get it as a credential. Absent: none. */
+      /** The admitted targets that receive the secret as a credential. Omitted if there are none. */
       dependents: z.exactOptional(z.array(z.string())),
     }),
   ),

@@ -26,7 +26,10 @@ export const sessions = z.object({
   ),
 });
 
-/** Where the daemon itself listens for browsers; `problem` says why it does not, although fleet.toml asks for it. */
+/**
+ * Where the daemon itself listens for browsers. If fleet.toml asks for that and the daemon is not listening, `problem`
+ * says why.
+ */
 export const pageAddress = z.object({
   schema: z.literal('idunn.page/v1'),
   fleet: z.string(),
@@ -41,7 +44,7 @@ export const linkRequest = z.strictObject({
   person: z.exactOptional(z.string().regex(/^[\p{L}\p{M}\p{N}._@+' -]{1,64}$/u, 'up to 64 letters, digits and ._@+-')),
   /** The page opens at this target. */
   target: z.exactOptional(name),
-  /** Of the relay on 127.0.0.1. Without it the link leads to the daemon's own listener. */
+  /** The port of the relay on 127.0.0.1. If omitted, the link points to the daemon's own listener. */
   port: z.exactOptional(z.int().min(1).max(65_535)),
   lifetimeMs: z.exactOptional(
     z
@@ -57,9 +60,9 @@ export const pageLink = z.object({
   url: z.string(),
   actor: z.string(),
   roles: z.array(role),
-  /** Of the link. */
+  /** When the link expires. */
   expiresAt: instant,
-  /** Of the session, from the login on. */
+  /** The session's lifetime, counted from the login. */
   lifetimeMs: z.int(),
 });
 
@@ -68,7 +71,7 @@ export const loginRequest = z.strictObject({ secret: z.string().max(256) });
 /** `key` is the half of the credential that the page keeps; the cookie is the other. */
 export const login = z.object({ schema: z.literal('idunn.login/v1'), key: z.string(), session });
 
-/** An `id` of `null` ends all. */
+/** An `id` of `null` ends all sessions. */
 export const endSessionsRequest = z.strictObject({ ...reasonShape, id: z.string().max(128).nullable() });
 
 export type PageRole = z.infer<typeof role>;

@@ -8,7 +8,7 @@ export const flip = z.object({
   carried: z.string().nullable(),
 });
 
-/** The newest flip as it is recorded, and what link and route show now. */
+/** The newest recorded flip, and what the link and the route point to now. */
 export const staticStatus = z.object({
   directory: z.string(),
   release: z.string(),

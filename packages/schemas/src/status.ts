@@ -24,7 +24,7 @@ const incarnation = z.object({
       state: presenceState,
       sequence: z.int(),
       observedAt: instant,
-      /** False when the presence is older than its contract allows; it then counts for nothing. */
+      /** False if the presence is older than its contract allows. A stale presence is ignored. */
       fresh: z.boolean(),
     })
     .nullable(),
@@ -42,7 +42,9 @@ const transaction = z.object({
   migration: z.exactOptional(migrationAnswer),
 });
 
-/** One word for a target, derived from everything below it. Never a guess: `unknown` is a word of its own. */
+/**
+ * A one-word summary of a target, derived from its detailed status. It is never a guess: `unknown` is a separate value.
+ */
 export const targetHealth = z.enum([
   'never-run',
   'down',
@@ -72,7 +74,7 @@ const admitted = z
     revision: z.string(),
     activation: z.string(),
     processes: z.array(z.object({ pid: z.int() })),
-    /** The recipe's further processes. `detail` says how one ended, or why it cannot be seen. */
+    /** The recipe's additional processes. `detail` says how one exited, or why it cannot be observed. */
     companions: z.exactOptional(
       z.array(
         z.object({
@@ -92,10 +94,13 @@ const continuity = z.object({ streak: z.int(), nextAttemptAt: instant.nullable()
 
 const replica = z.object({
   replica: z.int(),
-  /** `serving`: seen Ready and in the route. `unproven`: admitted, but not seen so. `missing`: not admitted. */
+  /**
+   * `serving`: observed Ready and in the route. `unproven`: admitted, but not observed as serving. `missing`: not
+   * admitted.
+   */
   state: z.enum(['serving', 'unproven', 'missing']),
   admitted,
-  /** Of the transaction that is at work on it. */
+  /** The phase of the replica's running transaction. */
   phase: z.string().nullable(),
   continuity,
 });
@@ -103,49 +108,52 @@ const replica = z.object({
 export const targetStatus = z.object({
   target: z.string(),
   health: targetHealth,
-  /** Where clients reach it; left out while nothing is routed. Its host is `0.0.0.0` or `[::]` for every address. */
+  /**
+   * The URL for clients. Omitted while nothing is routed. The host is `0.0.0.0` or `[::]` if the route listens on every
+   * address.
+   */
   url: z.exactOptional(z.string()),
-  /** The first line of the message of the commit that serves, or served last; left out where it is not known. */
+  /** The subject line of the commit that is serving, or that served last. Omitted if unknown. */
   commitSubject: z.exactOptional(z.string()),
-  /** Left out for a target of the daemon's own machine. */
+  /** Omitted for a target on the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
-  /** While `idunn adopt` is neither finished nor taken back. `next` names the command to type. */
+  /** Set while `idunn adopt` is neither finished nor undone. `next` is the command to run next. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),
-  /** For `--if-generation`. It changes when what is desired is written; 0: nothing is. */
+  /** For `--if-generation`. It changes whenever the desired state is written, and is 0 if there is none. */
   generation: z.exactOptional(z.int()),
   admitted,
-  /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
+  /** Set while `idunn down` keeps the target down. `revision` belongs to the release that served until then. */
   down: z.exactOptional(
     z.object({
       actor: z.string(),
       reason: z.exactOptional(z.string()),
       since: instant,
       revision: z.string().nullable(),
-      /** The region stopped it on this machine, and no operator did. */
+      /** The region, not an operator, stopped the target on this machine. */
       left: z.exactOptional(z.literal(true)),
     }),
   ),
-  /** Present while its route answers every request with 503. */
+  /** Set while the target's route responds to every request with 503. */
   maintenance: z.exactOptional(inMaintenance),
-  /** Present where the binding has `source.poll`. */
+  /** Set if the binding has `source.poll`. */
   poll: z.exactOptional(
     z.object({
       ref: z.string(),
       everyMs: z.number(),
-      /** `paused`: the target is down, or has never served. `busy`: a command is at work on it. */
+      /** `paused`: the target is down or has never served. `busy`: a command is running on it. */
       state: z.enum(['starting', 'watching', 'paused', 'busy', 'failing']),
-      /** The newest commit that the origin named. */
+      /** The newest commit that the origin reported. */
       head: z.string().nullable(),
       checkedAt: instant.nullable(),
-      /** While it is `failing`. */
+      /** Set while the state is `failing`. */
       refusal: z.exactOptional(refusal),
     }),
   ),
-  /** Why its claim lets nothing of it start on this machine now. */
+  /** Why the target's claim currently prevents it from starting on this machine. */
   away: z.exactOptional(refusal),
   incarnations: z.array(incarnation),
-  /** Left out where there is one, and the binding asks for no more. `bound`: what the deployed binding asks for. */
+  /** Omitted if there is one replica and the binding asks for no more. `bound` is the count in the deployed binding. */
   replicas: z.exactOptional(z.object({ wanted: z.int(), bound: z.int(), each: z.array(replica) })),
   /** `null` where the target has no state under a lease. */
   lease: z
@@ -155,15 +163,15 @@ export const targetStatus = z.object({
   route: z
     .object({
       endpoint: z.string(),
-      /** The path prefixes that the router serves it under; left out when there are none. */
+      /** The path prefixes under which the router serves the target. Omitted if there are none. */
       prefixes: z.array(z.string()).optional(),
       members: z.array(z.object({ incarnation: incarnationKey, backend: z.string() })),
-      /** Members that get no requests, because their process does not listen; left out when there are none. */
+      /** Members that get no requests because their process is not listening. Omitted if there are none. */
       absent: z.array(z.object({ incarnation: incarnationKey, backend: z.string(), because: z.string() })).optional(),
       certificates: z.array(z.object({ file: z.string(), names: z.array(z.string()), expiresAt: instant.nullable() })),
     })
     .nullable(),
-  /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
+  /** The target's workload and route drivers, and what each can prove. Omitted if all are the built-in ones. */
   drivers: z.exactOptional(
     z.object({
       workload: z.object({ name: z.string(), provesAllProcessesGone: z.boolean() }),
@@ -178,12 +186,12 @@ export const targetStatus = z.object({
       firewall: z.boolean(),
     }),
   ),
-  /** Its activations that the attendant speaks for, each with what was read last. */
+  /** The target's activations that the attendant reports on, each with its latest reading. */
   attended: z.array(
     z.object({
       activation: z.string(),
       state: presenceState.nullable(),
-      /** Readings of the newest kind in a row. */
+      /** The number of consecutive readings with the same result as the newest. */
       inARow: z.int(),
       reading: z
         .object({
@@ -197,17 +205,20 @@ export const targetStatus = z.object({
         .nullable(),
     }),
   ),
-  /** Of what is admitted, or else of what a transaction brings; left out where there are none. */
+  /** The dependencies of the admitted release, or else of a transaction's candidate. Omitted if there are none. */
   dependencies: z.exactOptional(z.array(dependencyStatus)),
-  /** The user of the admitted process and how far that separates it; left out where it is the daemon's own. */
+  /**
+   * The user that the admitted process runs as, and the isolation that this gives. Omitted if it is the daemon's own
+   * user.
+   */
   runsAs: z.exactOptional(z.object({ uid: z.int(), separation: z.enum(['user-per-target', 'user-per-workload']) })),
   /** `null` for a service, and while a static release is down. */
   static: staticStatus.nullable(),
-  /** Of what is admitted. */
+  /** The rollout strategy of the admitted release. */
   rollout: rollout.nullable(),
-  /** While a deployment goes through the stages of its policy. */
+  /** Set while a deployment goes through the stages of its policy. */
   staged: z.exactOptional(staged),
-  /** Who asked for what is desired, and when; `ref` is `null` where the binding's own was meant. */
+  /** Who requested the desired state, and when. `ref` is `null` if the request used the binding's own ref. */
   asked: z.exactOptional(
     z
       .object({
@@ -221,7 +232,7 @@ export const targetStatus = z.object({
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),
   continuity,
-  /** Left out where there are none. */
+  /** Omitted if there are no jobs. */
   jobs: z.exactOptional(z.array(jobStatus)),
   freezes: z.array(stop),
   hold: stop.nullable(),
@@ -232,27 +243,27 @@ export const status = z.object({
   schema: z.literal('idunn.status/v1'),
   fleet: z.string(),
   machine: z.string(),
-  /** For `--if-state`. It is read before the rest, so nothing that is shown is older. Not in the live status. */
+  /** For `--if-state`. It is read before the other fields, so none of them is older. The live status omits it. */
   stateVersion: z.exactOptional(z.int()),
   /** The fleet's directory on the daemon's machine. */
   directory: z.string(),
   daemon: z.object({ version: z.string(), build: z.exactOptional(z.string()), pid: z.int(), startedAt: instant }),
   /**
-   * How far leases and seals protect the least isolated target. `same-user`: against crashes and bugs, not
-   * against a hostile workload. `user-per-target`: against those of other targets, not between a candidate and its own
+   * How well leases and seals protect the least isolated target. `same-user`: against crashes and bugs, but not against
+   * a hostile workload. `user-per-target`: against other targets' workloads, but not between a candidate and its own
    * incumbent. `user-per-workload`: against every workload.
    */
   separation: z.enum(['same-user', 'user-per-target', 'user-per-workload']),
-  /** Mistakes in the fleet's files; what they are about cannot be planned until they are corrected. */
+  /** Errors in the fleet's files. The affected targets cannot be planned until the errors are fixed. */
   faults: z.array(fault),
-  /** Open incidents of the whole fleet; those of a target stand with it. */
+  /** Open fleet-wide incidents. A target's incidents are listed under that target. */
   incidents: z.array(incident),
   targets: z.array(targetStatus),
-  /** Those that are scheduled or running; left out where there are none. */
+  /** Scheduled or running batches. Omitted if there are none. */
   batches: z.exactOptional(z.array(batchAnswer)),
-  /** Left out on a machine that is in no region. */
+  /** Omitted on a machine that is not in a region. */
   region: z.exactOptional(regionAnswer),
-  /** Those with an agent; left out where there are none. */
+  /** The machines that have an agent. Omitted if there are none. */
   machines: z.exactOptional(z.array(machineAnswer)),
 });
 

@@ -5,7 +5,10 @@ import { instant } from './common.ts';
 const kind = z.enum(['freeze', 'hold']);
 const state = z.enum(['engaged', 'clear']);
 
-/** Engages or clears one of the fleet's own stops. A steward's freeze is the steward's file, and has no route. */
+/**
+ * Engages or clears one of the fleet's own stops. A steward's freeze is stored in the steward's file and has no API
+ * route.
+ */
 export const stopRequest = z
   .strictObject({
     ...reasonShape,
@@ -13,12 +16,15 @@ export const stopRequest = z
     /** `null`: the whole fleet. */
     target: name.nullable(),
     state,
-    /** Of the engaged stop that the caller saw, or `null` for none. One that was engaged since is not replaced. */
+    /**
+     * The time of the engaged stop that the caller saw, or `null` if it saw none. A stop that was engaged later is not
+     * replaced.
+     */
     since: z.exactOptional(instant.nullable()),
   })
   .refine((asked) => asked.state === 'clear' || asked.reason !== undefined, 'a stop is engaged with a reason');
 
-/** The record as it stands after the request. */
+/** The stop's record after the request. */
 export const stopChange = z.object({
   schema: z.literal('idunn.stop-change/v1'),
   kind,

@@ -24,31 +24,34 @@ export const expectedPause = z.object({
   holdMs: z.number(),
 });
 
-/** How a transaction ended. Durations in milliseconds. */
+/** A transaction's result. Durations are in milliseconds. */
 export const transactionResult = z.object({
   outcome: outcomeName,
   incarnation: incarnationKey.nullable(),
   revision: z.string().nullable(),
   /** From intake to outcome. */
   durationMs: z.number(),
-  /** `durationMs` less the recipe's steps, fetches and the program's own start. */
+  /** `durationMs` minus the recipe's steps, fetches and the program's own startup. */
   ownMs: z.number(),
-  /** `null` when there was none of either before the admission. */
+  /**
+   * Time from the incumbent's last accepted write to the candidate's first. `null` if either did not write before the
+   * admission.
+   */
   writeGapMs: z.number().nullable(),
-  /** `measured: false`: nobody counted, and the numbers say nothing. */
+  /** `measured: false` means that the requests were not counted, and the numbers are meaningless. */
   requests: z.object({
     held: z.int(),
     failed: z.int(),
     longestHoldMs: z.number(),
     measured: z.exactOptional(z.literal(false)),
-    /** Of the failed, those that a process had begun and did not finish. */
+    /** Failed requests that a process had begun and did not finish. */
     cut: z.exactOptional(z.int()),
-    /** Of the failed, those that found the hold full. */
+    /** Failed requests that arrived when the hold was full. */
     full: z.exactOptional(z.int()),
-    /** Of the failed, those whose client left while they were held. */
+    /** Failed requests whose client disconnected while they were held. */
     abandoned: z.exactOptional(z.int()),
   }),
-  /** Of a static release: the target's newest flip when the transaction ended. */
+  /** For a static release: the target's newest flip when the transaction ended. */
   static: z.exactOptional(flip),
   refusal: refusal.nullable(),
   migration: z.exactOptional(migrationAnswer),
@@ -66,7 +69,7 @@ export const transactionAnswer = z.object({
   replica: z.exactOptional(z.int()),
   actor: z.string(),
   tenant: z.string(),
-  /** Why it was asked for, where the requester said so. */
+  /** The requester's reason, if one was given. */
   reason: z.exactOptional(z.string()),
   phase: z.string(),
   since: instant,
@@ -79,14 +82,15 @@ export const transactionAnswer = z.object({
   incarnation: incarnationKey.nullable(),
   revision: z.string().nullable(),
   /**
-   * What was read before each irreversible step (I8): the digest of the freeze record, `null` when there was none, and
-   * when it admitted, `null` when it held. Both are `null` for one that could not be read.
+   * The freeze check before each irreversible step (I8). `record` is the digest of the freeze record, or `null` if
+   * there was none. `admittedAt` is when the check let the step proceed, or `null` if it blocked the step. Both are
+   * `null` if the record could not be read.
    */
   freezes: z.array(z.object({ phase: z.string(), record: z.string().nullable(), admittedAt: instant.nullable() })),
   result: transactionResult.nullable(),
 });
 
-/** The durable answer to a command (I12). */
+/** The durable response to a command (I12). */
 export const operationReceipt = z.object({
   schema: z.literal('idunn.operation-receipt/v1'),
   operationId: z.string(),
@@ -96,9 +100,9 @@ export const operationReceipt = z.object({
   ahead: z.array(z.object({ transaction: z.string(), actor: z.string(), phase: z.string() })),
   repeated: z.boolean(),
   stateVersion: z.int(),
-  /** Of a command with preconditions: the target's generation once it was accepted. */
+  /** For a command with preconditions: the target's generation after the command was accepted. */
   generation: z.exactOptional(z.int()),
-  /** Of a restart under the settings that were sealed, though the binding has changed: why, and what to do. */
+  /** Set if a restart uses the sealed settings although the binding has changed. Says why, and what to do. */
   asSealed: z.exactOptional(z.string()),
 });
 

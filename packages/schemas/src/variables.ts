@@ -13,17 +13,17 @@ const value = z
 
 export const changeVariablesRequest = z.strictObject({
   ...reasonShape,
-  /** A `value` of `null` takes the variable out. */
+  /** A `value` of `null` removes the variable. */
   variables: z
     .array(z.strictObject({ name, value: value.nullable() }))
     .min(1)
     .max(256)
     .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
-  /** Stores the values as secrets. A variable that is a secret stays one without it. */
+  /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
   secret: z.boolean().optional(),
   /** Also changes a variable that holds a slot. */
   force: z.boolean().optional(),
-  /** The caller will deploy the answer's `ref`. The request is then refused while another command is at work. */
+  /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */
   deploys: z.boolean().optional(),
 });
 export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
@@ -38,7 +38,7 @@ export const variableList = z.object({
   variables: z.array(
     z.object({
       name: z.string(),
-      /** What the binding says now. `null`: only the running release has the variable. */
+      /** The current setting in the binding. `null` if only the running release has the variable. */
       setting: setting.nullable(),
       /**
        * `deployed`: the release that serves has this setting. `pending`: the next deployment changes it.
@@ -53,7 +53,7 @@ export type VariableList = z.infer<typeof variableList>;
 export const variableChanges = z.object({
   schema: z.literal('idunn.variable-changes/v1'),
   target: z.string(),
-  /** The binding, on the daemon's machine. */
+  /** The binding's path on the daemon's machine. */
   file: z.string(),
   changes: z.array(
     z.object({
@@ -63,7 +63,7 @@ export const variableChanges = z.object({
       after: setting.nullable(),
     }),
   ),
-  /** The `ref` of an `up` that deploys what serves now. `null`: nothing serves. */
+  /** The `ref` for an `up` that redeploys what is serving now. `null` if nothing is serving. */
   ref: z.string().nullable(),
   /** With `deploys`: the preconditions of that `up`, which hold while no other command has been accepted. */
   ...expectShape,

@@ -3,10 +3,10 @@ import type { FaultName } from './strikes.ts';
 import { type Behaviour, ODD } from './world/behaviour.ts';
 import type { Unreadable } from './world/world.ts';
 
-/** Keeps this roll apart from the one of the scenario. */
+/** Makes this random stream independent of the scenario's. */
 const APART = 0xfa17;
 
-/** Faults that come at their time, whatever is under way. */
+/** Faults that strike at a fixed time, whatever is in progress. */
 const TIMED: readonly FaultName[] = [
   'clock-stood-still',
   'machine-suspended',
@@ -37,8 +37,8 @@ interface Adverse {
 }
 
 /**
- * False answers, answers that others overtake, full disks, what cannot be read, clocks, pauses and words that are old
- * or change: by a roll of their own, so that everything else of a scenario stays as it was drawn.
+ * Adds false replies, overtaken replies, full disks, unreadable state, clock faults, pauses, and stale or changing
+ * presences. They use a separate random stream, so that the rest of the scenario stays as it was drawn.
  */
 export function withAdversity<T extends Adverse>(scenario: T): T & Adversity {
   const roll = dice(scenario.seed ^ APART);

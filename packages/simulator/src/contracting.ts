@@ -19,7 +19,7 @@ export const contracting = (...deploys: readonly (number | Partial<Scenario['dep
   })),
 });
 
-/** What a refusal from the one revision to the other names. */
+/** The pair digest that a refusal names for a change between these two revisions. */
 export function pairBetween([from, to]: readonly [number, number]): Digest {
   const sideOf = (revision: number) => {
     const plan = planFor('app', refOf('good', revision), SHAPE, 'events-v1');

@@ -25,12 +25,12 @@ import {
 } from '@idunn/kernel';
 
 /**
- * What becomes of one durable write. `die` ends the process that asked: nothing is ever answered, to this or any later
- * call of its handle. `unknown` is answered so, before the write without it, after the write with it.
+ * What happens to one durable write. `die` kills the calling process, so this call and all later calls on its handle
+ * never return. `unknown` is returned as the result: before the write nothing is written, and after it everything is.
  */
 export type WriteFate = 'go' | 'die' | 'unknown' | 'full';
 
-/** Asked around each durable write; the simulator decides here where the world breaks. */
+/** Called before and after each durable write, so that the simulator can inject faults. */
 export interface FakeStoreHook {
   beforeWrite?(batch: Batch): WriteFate;
   afterWrite?(batch: Batch): Exclude<WriteFate, 'full'>;
@@ -38,15 +38,15 @@ export interface FakeStoreHook {
 
 /** The disk under the record store of one simulated machine. It outlives every process that opens it. */
 export interface FakeStore {
-  /** A handle for one process. Whoever held the one before is dead from now on (one daemon per store). */
+  /** Opens a handle for one process. The previous holder is dead from now on (one daemon per store). */
   open(kinds?: readonly RecordKind[]): RecordStore;
-  /** Ends the process that holds the present handle, as a power cut does. */
+  /** Kills the process that holds the current handle, like a power cut. */
   crash(): void;
   /** How many batches are durable: the write numbers that a run can be cut at. */
   writes(): number;
   /** A copy of all that is durable now. */
   backup(): Backup;
-  /** What was durable then is so again, and nothing since. Whoever holds a handle is dead. */
+  /** Restores the backup, discarding everything since. Any process that holds a handle is dead. */
   restore(backup: Backup): void;
 }
 
@@ -64,14 +64,14 @@ interface Disk {
   records: Records;
   versions: Versions;
   drafts: HistoryDraft[];
-  /** The chain, as far as anybody has read it. */
+  /** The history chain, built only as far as it has been read. */
   history: HistoryEntry[];
   writes: number;
   readonly encodesEvery: number;
   readonly encodesFrom: number;
 }
 
-/** A record as it lies there: as text, or as the frozen value that was written. */
+/** A stored record: as text, or as the frozen value that was written. */
 interface Row {
   readonly key: RecordKey;
   readonly generation: number;
@@ -87,9 +87,9 @@ function shelfOf({ records }: Disk, space: Space, kind: string): Map<string, Row
 }
 
 /**
- * An in-memory record store that keeps the contract, and breaks where its hook says so. `encodesEvery`: one write in so
- * many, counted `from` some number, is checked and carried as text, as a real store does with each; the others are kept
- * as they are, frozen.
+ * An in-memory record store that follows the contract, and fails where its hook decides. One write in `encodesEvery`,
+ * offset by `from`, is validated and stored as text, as a real store does with every write. The others are stored as
+ * frozen values.
  */
 export function fakeStore(
   kinds: readonly RecordKind[],
@@ -142,7 +142,7 @@ interface Life {
   die(): void;
 }
 
-/** The dead answer nothing: a promise that nobody settles is the exact model of a call that a crash cut off. */
+/** A promise that never settles, which models exactly a call that a crash cut off. */
 const silence = (): Promise<never> => new Promise(() => {});
 
 function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life): RecordStore {
@@ -196,12 +196,12 @@ function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life)
   };
 }
 
-/** What the dead would have been answered. */
+/** A placeholder result that the dead caller never receives. */
 const UNHEARD: CommitResult = { kind: 'unknown', because: 'Nobody is left to hear.' };
 
 type Written = EncodedBatch['mutations'][number] & { readonly value: RecordValue | null };
 
-/** Checks a batch; where it is not carried as text its values are frozen and stay what they are. */
+/** Validates and encodes a batch, or only freezes its values if it is not stored as text. */
 function prepared(
   codec: RecordCodec,
   disk: Disk,
@@ -218,7 +218,7 @@ function prepared(
   };
 }
 
-/** Freezes a value whole; whoever has one that was read cannot change what lies in the store. */
+/** Deep-freezes a value, so that a reader cannot change what is stored. */
 function frozen<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   Object.freeze(value);
@@ -272,7 +272,7 @@ function write(disk: Disk, batch: ReturnType<typeof prepared>): void {
   disk.writes += 1;
 }
 
-/** The history as it is chained; nothing is digested that nobody reads. */
+/** The chained history. Digests are computed only when it is read. */
 function chainOf(disk: Disk): readonly HistoryEntry[] {
   for (const draft of disk.drafts.slice(disk.history.length)) {
     const copy = JSON.parse(canonicalJson(draft)) as HistoryDraft;

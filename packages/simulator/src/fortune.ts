@@ -15,7 +15,9 @@ const FATES: Partial<Record<FaultName, Fate>> = {
   'reading-garbled': 'garbled',
 };
 
-/** What each effect and each durable write meets: by point, by strike, or by the chances of the scenario. */
+/**
+ * Decides the fault for each effect and durable write: by crash point, by strike, or by the scenario's probabilities.
+ */
 export class Fortune {
   readonly #scenario: Scenario;
   readonly #dice: Dice;
@@ -23,11 +25,11 @@ export class Fortune {
   /** Crash points that were passed: one before and one after each effect and durable write. */
   points = 0;
   crashes = 0;
-  /** What effects and durable writes met, in order. */
+  /** The faults that effects and durable writes have met, in order. */
   readonly met: string[] = [];
-  /** What the next effect or durable write is to meet. */
+  /** The fault for the next effect or durable write. */
   next: FaultName | null = null;
-  /** The phase that was last told of. */
+  /** The last reported phase. */
   phase: string | null = null;
   struckIn: string | null = null;
 
@@ -72,7 +74,7 @@ export class Fortune {
     return this.#befalls() || this.points === this.#scenario.crashAt ? 'die-after' : 'go';
   }
 
-  /** Whether a reading that can tells of something else than what was asked about. */
+  /** Whether a reading that can be garbled returns data about something else. */
   garbles(): boolean {
     if (this.next === 'reading-garbled') {
       this.next = null;
@@ -110,7 +112,7 @@ export class Fortune {
     return uncertainChance > 0 && this.#dice.hits(uncertainChance) ? 'unknown' : 'go';
   }
 
-  /** What the scenario has for this point befalls the world; answers whether the engine dies of it. */
+  /** Applies the scenario's fault for this point. Returns whether it kills the engine. */
   #befalls(): boolean {
     const { misfortune, meets } = this.#scenario;
     if (meets?.at === this.points) this.next = meets.fault;

@@ -15,7 +15,7 @@ export interface HomeScenario {
     readonly atMs: number;
     readonly what: 'leaves' | 'returns' | 'arrives' | 'arrives-down';
   }[];
-  /** What the claim says after a boot: its own data counts, a copy must arrive, or the service is gone. */
+  /** The claim after a reboot: the local data counts, a copy must arrive, or the service is elsewhere. */
   readonly afterBoot?: 'here' | 'arrives' | 'elsewhere';
   /** How the package that arrives behaves; a good one by default. */
   readonly behaviour?: Behaviour;
@@ -23,13 +23,13 @@ export interface HomeScenario {
 }
 
 export const ARRIVAL_MS = 2_500;
-/** How long a boot takes to read its claim, and the region to ask again. */
+/** How long a boot takes to read its claim, and the region's retry delay. */
 const READ_MS = 300;
 const ATTEMPTS = 3;
 
 type Task = 'leave' | 'release' | 'take' | 'arrive' | 'deliver';
 
-/** A stand-in for the claims: it keeps a standing, and asks each engine for what is still to be done. */
+/** A stand-in for the claims' engine. It keeps a standing, and asks each new engine to do the remaining tasks. */
 export class StandInHome {
   readonly #scenario: HomeScenario;
   readonly #world: World;
@@ -49,7 +49,7 @@ export class StandInHome {
     this.#plan = planFor(scenario.target, ref, shape, 'events-v1');
     world.plans.set(this.#plan.source.commit, this.#plan);
     world.refs.set(this.#plan.source.commit, ref);
-    // On the machine that deployed it.
+    // It was rehearsed on the machine that deployed it.
     world.ledger.note({ kind: 'rehearsed', release: sealedFor(this.#plan).release, passed: true });
     world.ledger.note({ kind: 'announced', target: scenario.target, revision: this.#plan.source.commit });
     for (const { atMs, what } of scenario.moves) world.time.after(atMs, () => this.#wish(what));
@@ -173,7 +173,10 @@ export class StandInHome {
     return this.#attempts % ATTEMPTS === 0;
   }
 
-  /** The data of a home that died: its rows differ and name a stranger, and its lease file stayed behind. */
+  /**
+   * Installs the data of a home that died. Its rows disagree and name an unknown activation, and its lease file was not
+   * copied.
+   */
   #take(): void {
     const { target } = this.#scenario;
     this.#stamp += 2;

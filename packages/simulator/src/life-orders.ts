@@ -3,17 +3,17 @@ import { dice } from './seed.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import { refOf } from './world/sources.ts';
 
-/** An operator's word about the build of one ref. `stop` and `replace` are `revoke` with that option. */
+/** An operator's command about the build of one ref. `stop` and `replace` are `revoke` with that option. */
 export interface LifeOrder {
   readonly atMs: number;
   readonly kind: 'revoke' | 'stop' | 'replace' | 'retire' | 'admit';
   readonly target: string;
   readonly ref: string;
-  /** How long the answer of a revocation may wait; 30 s by default. */
+  /** How long a revocation may wait before it replies. The default is 30 s. */
   readonly waitsMs?: number;
 }
 
-/** What the operator was told, or is about to ask for. */
+/** A reply that the operator received, or a command that the operator is about to send. */
 export interface LifeDeed {
   readonly kind: 'life';
   readonly build: Digest;
@@ -36,11 +36,11 @@ interface Drawn {
   }[];
 }
 
-/** Keeps this roll apart from the others, so that a seed's scenario is otherwise the same. */
+/** Makes this random stream independent of the others, so that a seed's scenario is otherwise unchanged. */
 const APART = 0x11fe;
 const KINDS: readonly LifeOrder['kind'][] = ['revoke', 'stop', 'stop', 'replace', 'replace', 'retire', 'admit'];
 
-/** Orders about the builds that the scenario deploys, many of them while that is under way. */
+/** Adds commands about the builds that the scenario deploys, many of them during the deployment. */
 export function withLives<T extends Drawn>(scenario: T, chance = 0.15): T {
   const roll = dice(scenario.seed ^ APART);
   if (!roll.hits(chance)) return scenario;

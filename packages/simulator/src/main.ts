@@ -10,16 +10,16 @@ import { TEETH } from './teeth/all.ts';
 import { bite } from './teeth/bite.ts';
 
 /**
- * `npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore]`: runs the scenarios of N seeds and
- * judges each; with `--table` also every fault in every phase of every transaction kind, with `--explore` every state
- * of the small worlds in `explore/all.ts`. Failing seeds are told as they come, and every while how far it is; SIGINT
- * ends it with what it has. Exit 1 on a violation, an empty cell or a state that was left.
- * `npm run simulate -- --teeth` runs the broken variants instead, and tells who caught each; exit 1 if one survived.
- * With `--region` the seeds, `--explore` and `--teeth` are those of a region, and `--trace` tells all that happens.
+ * `npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore]` runs and checks the scenarios of N
+ * seeds. `--table` adds every fault in every phase of every transaction kind. `--explore` adds every state of the small
+ * worlds in `explore/all.ts`. It prints failing seeds as they occur, and its progress periodically. SIGINT stops it
+ * with the results so far. It exits 1 on a violation, an empty cell or an unexplored state. `--teeth` runs the broken
+ * variants instead, prints which checker caught each, and exits 1 if one survived. With `--region`, the seeds,
+ * `--explore` and `--teeth` are those of a region, and `--trace` prints every event.
  */
 const WORKERS_LIMIT = 64;
 const SEEDS_LIMIT = 2 ** 30;
-/** Failing seeds that the last line names; each was told. */
+/** The limit on failing seeds named in the last line. Each one was already printed. */
 const NAMED_LIMIT = 100;
 const PROGRESS_EVERY_S = 10;
 
@@ -138,7 +138,7 @@ async function table(): Promise<boolean> {
   return cells.every((cell) => (cell.reached ? cell.violations.length === 0 : cell.because !== null));
 }
 
-/** Every small world, one after another; what was found is told with how it came about. */
+/** Explores every small world in turn, and prints each finding with the steps that led to it. */
 async function everyWay(): Promise<boolean> {
   let isWell = true;
   for (const small of EXPLORATIONS) {
@@ -150,7 +150,7 @@ async function everyWay(): Promise<boolean> {
   return isWell;
 }
 
-/** Every broken variant, and who caught it. */
+/** Runs every broken variant, and prints which checker caught it. */
 async function bites(commit: string): Promise<void> {
   const bitten = [];
   for (const tooth of TEETH) {

@@ -12,7 +12,7 @@ export interface Fates {
   observer(up: boolean): void;
 }
 
-/** Lets a misfortune befall the world now; answers whether the engine dies of it. */
+/** Injects a misfortune now. Returns whether it kills the engine. */
 export function befall(fates: Fates, what: Misfortune): boolean {
   const { world } = fates;
   switch (what) {

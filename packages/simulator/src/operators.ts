@@ -9,7 +9,7 @@ import { commitOf, OTHER_KIND, refOf } from './world/sources.ts';
 
 type Taken = Awaited<ReturnType<EngineApi['submit']>>;
 
-/** How long they wait for an answer before they ask again. */
+/** How long operators wait for a reply before they retry. */
 const AGAIN_MS = 40;
 
 const rejected = (refusal: Refusal): TransactionResult => ({
@@ -26,7 +26,7 @@ const rejected = (refusal: Refusal): TransactionResult => ({
 const isVerb = (kind: string): kind is RolloutVerb =>
   ['pause', 'resume', 'advance', 'advance-all', 'abort'].includes(kind);
 
-/** `null`: the store could not be written, and nobody can say more than that; it is asked again. */
+/** Returns `null` if the store could not be written. The outcome is unknown, so the caller retries. */
 async function unlessFaulty<T>(asked: Promise<T>): Promise<T | null> {
   try {
     return await asked;
@@ -36,7 +36,7 @@ async function unlessFaulty<T>(asked: Promise<T>): Promise<T | null> {
   }
 }
 
-/** Those who order deployments, restarts, cancels and expiries of a scenario, and what has come of each. */
+/** The operators who request a scenario's deployments, restarts, cancels and expiries, and the result of each. */
 export class Operators {
   readonly #scenario: Scenario;
   readonly #time: VirtualTime;
@@ -44,11 +44,11 @@ export class Operators {
   readonly #ordered = new Set<number>();
   readonly #orderedAbout = new Map<number, string>();
   readonly #seen = new Map<number, { readonly expect: Preconditions; readonly atMs: number }>();
-  /** Transactions that orders began: they end as well. */
+  /** Transactions that orders started. They must end too. */
   readonly #alsoAwaited = new Map<string, TransactionResult | null>();
   readonly #receipts: (string | null)[];
   readonly results: (TransactionResult | null)[];
-  /** By the index of its order: the code with which a word about a rollout was refused, or `null`. */
+  /** For each order index: the code with which a rollout command was refused, or `null`. */
   readonly steered = new Map<number, string | null>();
 
   constructor(scenario: Scenario, time: VirtualTime, engine: () => EngineApi | null) {
@@ -73,13 +73,13 @@ export class Operators {
     return this.#alsoAwaited.has(transaction) ? 'restart' : 'continuity';
   }
 
-  /** The kind of every deployment that was asked for, and of whatever else was told to begin a phase. */
+  /** The kind of every requested deployment, and of every other transaction that reported a phase. */
   kinds(told: readonly { readonly transaction: string }[]): readonly Strike['kind'][] {
     const others = [...new Set(told.map(({ transaction }) => transaction))].map((id) => this.kindOf(id));
     return [...this.#receipts.map(() => 'deploy' as const), ...others.filter((kind) => kind !== 'deploy')];
   }
 
-  /** The same operation id again and again, until it is answered (I12). */
+  /** Retries with the same operation id until it gets a reply (I12). */
   async deploy(index: number): Promise<void> {
     const deploy = this.#scenario.deploys[index];
     if (deploy === undefined || this.#receipts[index] !== null || this.results[index] !== null) return;
@@ -97,12 +97,12 @@ export class Operators {
       tenant: 'local',
     });
     if (taken?.ok === true) this.#receipts[index] = taken.value.transaction;
-    // They go to the machine that the refusal names.
+    // The operators would go to the machine that the refusal names.
     else if (taken?.refusal.code === 'service-elsewhere') this.results[index] ??= rejected(taken.refusal);
     await this.refresh();
   }
 
-  /** An operator's order about whatever the target has at work then, repeated under its id until it is answered. */
+  /** An operator's order about the target's current work, retried with the same id until it gets a reply. */
   async order(order: Scenario['orders'][number], index: number): Promise<void> {
     if (this.#ordered.has(index)) return;
     this.#time.after(AGAIN_MS, () => void this.order(order, index));
@@ -151,7 +151,7 @@ export class Operators {
     return unlessFaulty(engine.submit(command));
   }
 
-  /** Orders again what records that were put back know nothing of. */
+  /** Repeats the orders that restored records do not know. */
   async afterRestoration(): Promise<void> {
     const engine = this.#engine();
     if (engine === null) return;
@@ -165,7 +165,7 @@ export class Operators {
     }
   }
 
-  /** Reads what has come of the commands; in the end also again of those that had ended. */
+  /** Reads the commands' results. With `all`, it also rereads those that had ended. */
   async refresh(all = false): Promise<void> {
     const engine = this.#engine();
     if (engine === null) return;

@@ -1,20 +1,20 @@
 import { dice } from './seed.ts';
 import { type Behaviour, RARER } from './world/behaviour.ts';
 
-/** Keeps this roll apart from the one of the scenario. */
+/** Makes this random stream independent of the scenario's. */
 const APART = 0x5eed;
 
 /** What another fleet does with a target of this one. */
 export interface RivalScenario {
   readonly target: string;
-  /** Its programs know nothing of Idunn; as the target's own where it is left out. */
+  /** Whether its programs know nothing of Idunn. Defaults to the target's own setting. */
   readonly attended?: boolean;
   readonly deploys: readonly { readonly atMs: number; readonly behaviour: Behaviour }[];
-  /** The crash point of its own at which it dies once. */
+  /** The crash point at which the rival dies once. */
   readonly crashAt?: number;
 }
 
-/** The record store is put back as a backup has it, while the world went on. */
+/** The record store is restored from a backup, although the world has moved on. */
 export interface Restoration {
   readonly takenAtMs: number;
   readonly atMs: number;
@@ -28,7 +28,7 @@ interface Drawn {
   readonly restored?: Restoration;
 }
 
-/** What few seeds meet, drawn by a roll of its own: everything else of a scenario stays as it was drawn. */
+/** Adds rare faults from a separate random stream, so that the rest of the scenario stays as it was drawn. */
 export function withRarer<T extends Drawn>(scenario: T): T {
   const roll = dice(scenario.seed ^ APART);
   const deploys = scenario.deploys.map((deploy) =>
@@ -44,7 +44,7 @@ export function withRarer<T extends Drawn>(scenario: T): T {
     target: roll.pick(stateful),
     attended: roll.hits(0.5),
     deploys: Array.from({ length: roll.between(1, 2) }, () => ({
-      // Soon after the start they meet over a state that nobody has claimed.
+      // Soon after the start, the two fleets compete for an unclaimed state.
       atMs: roll.hits(0.5) ? roll.between(1, 60) : roll.between(60, 6_000),
       behaviour: 'good' as const,
     })),

@@ -11,7 +11,10 @@ const BY = { actor: 'security', tenant: 'local', reason: 'a CVE' } as const;
 
 export const buildOf = (target: string, ref: string): Digest => digestJson({ build: commitOf(target, ref) });
 
-/** One operator gives the orders, each after the answer to the last. If the engine dies, she asks the next one. */
+/**
+ * One operator who gives the orders in turn, each after the reply to the previous one. If the engine dies, the operator
+ * asks the next engine.
+ */
 export class Revoker {
   readonly #world: World;
   readonly #engine: () => EngineApi | null;

@@ -9,17 +9,17 @@ import { silent, type World } from './world/world.ts';
 /** The fleet of the other authority. */
 export const RIVAL_FLEET = 'elsewhere';
 
-/** How long it is away when it has died, and how soon an unanswered command is given again. */
+/** How long the rival stays down after it dies, and how soon it retries an unanswered command. */
 const DOWN_MS = 25;
 const AGAIN_MS = 40;
 
-/** Told apart from any build of ours by its number alone. */
+/** The rival's builds differ from ours only by their revision numbers, which start here. */
 const RIVAL_REVISIONS = 900;
 
 /**
- * Another authority with records of its own, whose fleet was given the same target over the same state root: by an
- * operator who copied a binding, or restored a machine that another one had taken over from. The world is one, and each
- * hears of its own drivers only.
+ * Another authority with its own records, whose fleet has the same target on the same state root. This happens if an
+ * operator copies a binding, or restores a machine that another had taken over from. Both share one world, and each
+ * gets events only from its own drivers.
  */
 export class Rival {
   readonly #scenario: RivalScenario;
@@ -68,7 +68,7 @@ export class Rival {
     });
   }
 
-  /** The world tells each of them what happens in it. */
+  /** Sends the world's events to both authorities. */
   join(world: World): void {
     const [first, second] = [world.listeners, this.#ears];
     world.listeners = {
@@ -157,7 +157,7 @@ interface Ears {
   listeners: World['listeners'];
 }
 
-/** The one world, heard with other ears. */
+/** The same world, with a separate set of listeners. */
 const hearing = (world: World, ears: Ears): World =>
   new Proxy(world, {
     get: (at, name) => (name === 'listeners' ? ears.listeners : Reflect.get(at, name)),

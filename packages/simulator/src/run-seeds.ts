@@ -4,13 +4,13 @@ import { scenarioOf } from './scenario.ts';
 import { withStages } from './staging-seeds.ts';
 import { NOTHING, type SeedTally, tallyOf, together } from './tally.ts';
 
-/** Seeds after which a worker tells what came of them. */
+/** A worker reports its results after this many seeds. */
 const BATCH = 16;
-/** Violations of one seed that are told. */
+/** The limit on violations reported for one seed. */
 const TOLD_LIMIT = 5;
-/** Nearly all that a run makes is dropped with it: a worker collects it seldom. */
+/** Nearly everything that a run allocates dies with the run, so a large young generation makes collections rare. */
 const YOUNG_GENERATION_MB = 192;
-/** Where in the shared memory the next seed stands, and whether it is the last. */
+/** Indexes in the shared memory: the next seed, and the stop flag. */
 const [TAKEN, STOPPED] = [0, 1];
 
 export interface Range {
@@ -23,17 +23,17 @@ export interface Failing {
   readonly told: readonly string[];
 }
 
-/** What a worker is given: it takes one seed after the other until all are taken. */
+/** A worker's input. It takes one seed after another until none is left. */
 export interface Share extends Range {
   readonly shared: SharedArrayBuffer;
 }
 
-/** What a worker tells. */
+/** What a worker reports. */
 export type Told = { readonly tally: SeedTally } | { readonly failing: Failing };
 
 /**
- * Runs the scenarios of a range of seeds in workers. `done` resolves when all were run, or when `stop` was called and
- * each worker has ended the seed that it had; it rejects when a worker does not live.
+ * Runs the scenarios of a range of seeds in workers. `done` resolves when all have run, or when each worker has
+ * finished its current seed after `stop`. It rejects if a worker dies.
  */
 export function runSeeds(
   range: Range,
@@ -59,7 +59,7 @@ export function runSeeds(
   };
 }
 
-/** The part of one worker. */
+/** The loop of one worker. */
 export async function work({ from, seeds, shared }: Share, tell: (told: Told) => void): Promise<void> {
   const memory = new Int32Array(shared);
   let tally = NOTHING;
@@ -76,7 +76,7 @@ export async function work({ from, seeds, shared }: Share, tell: (told: Told) =>
   tell({ tally });
 }
 
-/** A simulation that throws is one that fails: every seed has its judgement. */
+/** A simulation that throws counts as failed, so every seed gets a verdict. */
 async function judged(seed: number): Promise<{ readonly told: readonly string[]; readonly of: SeedTally }> {
   try {
     const report = await run(withStages(scenarioOf(seed)));

@@ -9,7 +9,7 @@ import type { TargetShape } from './world/sources.ts';
 const TARGET = 'app';
 const LOOK_MS = 20;
 const COMMAND_LIMIT_MS = 400_000;
-/** Continuity has brought back what died by then. */
+/** Within this time, continuity has restarted whatever died. */
 const SETTLE_MS = 30_000;
 
 type Asked<C = Command> = C extends Command ? Omit<C, 'operationId' | 'target' | 'actor' | 'tenant'> : never;
@@ -26,7 +26,7 @@ export class Scaling {
     this.simulation.begin();
   }
 
-  /** Gives a command, again if the engine dies over it, and answers its transaction. */
+  /** Submits a command, again if the engine dies meanwhile, and returns its transaction. */
   async give(asked: Asked): Promise<string> {
     const operationId = `op-${String((this.#commands += 1)).padStart(4, '0')}`;
     const command = { ...asked, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
@@ -40,7 +40,7 @@ export class Scaling {
     return this.#until(async () => (await this.simulation.engine?.transaction(transaction))?.result ?? null);
   }
 
-  /** Runs a command to its end, and holds the world against what it promises. */
+  /** Runs a command to its end, and checks the world against its guarantees. */
   async run(asked: Asked, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
     const { simulation } = this;
     const { world } = simulation;
@@ -54,7 +54,7 @@ export class Scaling {
     return result;
   }
 
-  /** An engine that dies over a question never answers it, so it is asked anew. */
+  /** An engine that dies during a call never answers it, so the call is repeated. */
   async #until<T>(ask: () => Promise<T | null>): Promise<T> {
     const answers: T[] = [];
     for (let waitedMs = 0; waitedMs < COMMAND_LIMIT_MS; waitedMs += LOOK_MS) {

@@ -11,20 +11,20 @@ import type { Answering } from './world/traffic.ts';
 import type { Unreadable } from './world/world.ts';
 
 /**
- * The engine dies; the machine starts anew; whoever serves dies; whoever was launched beside it dies; the observer
- * goes, and comes back when every deadline of a deployment has passed.
+ * In order: the engine dies, the machine reboots, the serving process dies, the candidate dies, or the observer goes
+ * away until every deadline of a deployment has passed.
  */
 export type Misfortune = 'death' | 'reboot' | 'incumbent' | 'candidate' | 'observer';
 
 export type RolloutVerb = 'pause' | 'resume' | 'advance' | 'advance-all' | 'abort';
 
-/** The network to another machine fails. Only the courses in `machines/` have one. */
+/** The network to another machine fails. Only the scenarios in `machines/` have such a network. */
 export interface NetworkCut {
   readonly atMs: number;
-  /** It waits for so many points after `atMs`; there is one before and one after each call to the machine. */
+  /** The cut waits for this many points after `atMs`. There is one before and one after each call to the machine. */
   readonly point?: number;
   readonly forMs: number;
-  /** What waits on the network is lost then. A cut that ends before is only a delay. */
+  /** After this time, calls that wait on the network are lost. A shorter cut is only a delay. */
   readonly noticedAfterMs: number;
   /** Halfway through, the engine dies, its machine boots, or the other machine boots. */
   readonly meanwhile?: 'death' | 'reboot' | 'reboot-there';
@@ -47,16 +47,16 @@ export interface Scenario {
     readonly newSchema?: boolean;
     /** Built to know nothing of Idunn where its target does, or the other way round. */
     readonly otherKind?: boolean;
-    /** Asked for as a rollback to what an earlier deployment with the same ref has sealed. */
+    /** Requested as a rollback to the release that an earlier deployment of the same ref sealed. */
     readonly rollback?: boolean;
     /** The change of contracts that its operator allows: from one revision to another. */
     readonly allows?: readonly [number, number];
   }[];
-  /** The crash point at which the engine dies first; `null` for none. */
+  /** The crash point at which the engine first dies, or `null`. */
   readonly crashAt: number | null;
-  /** What befalls the world at a crash point, beside the engine's own death. */
+  /** A fault that strikes at a crash point, in addition to the engine's own death. */
   readonly misfortune?: { readonly at: number; readonly what: Misfortune };
-  /** What the first effect, reading or durable write behind a crash point meets that can meet it. */
+  /** A fault for the first effect, reading or durable write after a crash point that it can apply to. */
   readonly meets?: { readonly at: number; readonly fault: FaultName };
   /** Chance of death at each later crash point, and of a lost answer at each effect. */
   readonly crashChance: number;
@@ -68,7 +68,7 @@ export interface Scenario {
   readonly wrongChance?: number;
   readonly overtakenChance?: number;
   readonly fullChance?: number;
-  /** Faults at their time, whatever is under way. */
+  /** Faults that strike at a fixed time, whatever is in progress. */
   readonly oddities?: readonly { readonly atMs: number; readonly target: string; readonly fault: FaultName }[];
   /** Faults at the moment at which a transaction enters a phase, once each. */
   readonly strikes?: readonly Strike[];
@@ -82,16 +82,16 @@ export interface Scenario {
     readonly unreadable: boolean;
   }[];
   readonly holds: Scenario['freezes'];
-  /** The machine starts anew. */
+  /** The machine reboots. */
   readonly reboots: readonly { readonly atMs: number }[];
-  /** What operators ask for beside deployments. */
+  /** Operators' commands other than deployments. */
   readonly orders: readonly {
     readonly atMs: number;
     readonly kind: 'cancel' | 'expire' | 'restart' | 'rollback' | 'restore' | 'down' | 'remove' | RolloutVerb;
     readonly target: string;
     /** What a restore reads; a good backup by default. */
     readonly file?: string;
-    /** The operator reads the status, waits so long, and gives what it showed as preconditions. */
+    /** The operator reads the status, waits this long, and sends what it showed as preconditions. */
     readonly thinksMs?: number;
   }[];
   readonly lives?: readonly LifeOrder[];
@@ -107,9 +107,9 @@ export interface Scenario {
   readonly restored?: Restoration;
   /** What a region does with the target whose shape has `region`. */
   readonly home?: HomeScenario;
-  /** How builds answer their share, by ref; good ones where it is left out. */
+  /** How builds answer their share of requests, by ref. The default is to answer well. */
   readonly answering?: Readonly<Record<string, Answering>>;
-  /** The proxy starts anew, and forgets every share. */
+  /** The proxy restarts, and forgets every share. */
   readonly proxyRestarts?: readonly { readonly atMs: number }[];
   readonly wallSteps: readonly { readonly atMs: number; readonly byMs: number }[];
   readonly cuts?: readonly NetworkCut[];
@@ -154,7 +154,7 @@ const ONE: Readonly<Record<string, TargetShape>> = { app: { stores: 1, routed: t
 
 /** Its programs know nothing of Idunn and keep state: behind a gate. */
 export const GATED: TargetShape = { stores: 1, routed: true, attended: true };
-/** Its incumbent and its candidate cannot stand side by side. */
+/** Its incumbent and its candidate cannot run side by side. */
 export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 
 /** One target, two deployments: the second meets an incumbent. */
@@ -183,7 +183,7 @@ function kindOf(roll: Dice): Pick<TargetShape, 'attended' | 'alone' | 'mixed'> {
   return { attended: roll.hits(0.6), alone: roll.hits(0.4), mixed: roll.hits(0.3) };
 }
 
-/** Rollbacks and downs have dice of their own, so that most seeds keep their scenario. */
+/** Rollbacks and downs use a separate random stream, so that most seeds keep their scenario. */
 const APART = 0xbac3;
 
 type Order = Scenario['orders'][number];
@@ -195,13 +195,13 @@ const ordersOf = (roll: Dice, chance: number, kinds: readonly Order['kind'][], t
     target: roll.pick(targets),
   }));
 
-/** Keeps the roll of the preconditions apart from the others. */
+/** Makes the random stream for preconditions independent of the others. */
 const CONDITIONAL = 0x1f5e;
 
 const someConditional = (roll: Dice, orders: readonly Order[]): Order[] =>
   orders.map((order) => (roll.hits(0.3) ? { ...order, thinksMs: roll.between(0, 800) } : order));
 
-/** A scenario that a seed stands for: a few targets and deployments, with whatever can go wrong. */
+/** The scenario of a seed: a few targets and deployments, with any kind of fault. */
 export const scenarioOf = (seed: number): Scenario => withLives(drawn(seed));
 
 function drawn(seed: number): Scenario {

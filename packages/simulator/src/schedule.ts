@@ -2,7 +2,7 @@ import type { Operators } from './operators.ts';
 import type { Scenario } from './scenario.ts';
 import { type Struck, strike } from './strike.ts';
 
-/** Has everything done at its time that the scenario does to the world. */
+/** Schedules every action of the scenario at its time. */
 export function schedule(scenario: Scenario, struck: Struck, operators: Operators): void {
   const { world } = struck;
   const { time } = world;
@@ -41,7 +41,7 @@ export function schedule(scenario: Scenario, struck: Struck, operators: Operator
   for (const { atMs, byMs } of scenario.wallSteps) time.after(atMs, () => time.stepWall(byMs));
 }
 
-/** What `schedule` does to the world beside deployments, a name for each deed. */
+/** The name of each action that `schedule` performs, other than deployments. */
 export const done = (scenario: Scenario): readonly string[] =>
   Object.entries(scenario).flatMap(([name, deeds]: [string, unknown]) =>
     Array.isArray(deeds) && name !== 'deploys' ? deeds.map((deed) => deed.fault ?? deed.kind ?? name) : [],

@@ -42,7 +42,7 @@ const RUN_LIMIT_MS = 400_000;
 /** How much longer a target may take that waits for its next restart. */
 const SETTLE_LIMIT_MS = 700_000;
 const SETTLE_STEP_MS = 5_000;
-/** One durable write in so many is checked against its schema and carried as text. */
+/** One in this many durable writes is checked against its schema and stored as text. */
 const ENCODES_EVERY = 64;
 
 export interface Report {
@@ -51,28 +51,28 @@ export interface Report {
   readonly points: number;
   readonly results: readonly (TransactionResult | null)[];
   readonly world: World;
-  /** Of those, the ones that lay behind each command when it was taken. */
+  /** For each command, the number of crash points that were passed when it was accepted. */
   readonly begun: readonly number[];
-  /** The phase that was last told of when the scenario’s misfortune struck. */
+  /** The last reported phase when the scenario’s misfortune struck. */
   readonly struckIn: string | null;
-  /** By the index of its order: the code with which a word about a rollout was refused, or `null`. */
+  /** For each order index: the code with which a rollout command was refused, or `null`. */
   readonly steered: ReadonlyMap<number, string | null>;
   readonly crashes: number;
   readonly acked: number;
-  /** What befell the run: all that its scenario did to the world, and what effects and durable writes met. */
+  /** The run's faults: everything that its scenario did, and what effects and durable writes met. */
   readonly befell: readonly string[];
   /** Each transaction that was begun, by its kind. */
   readonly transactions: readonly Strike['kind'][];
-  /** Faults of the engine's own, the store's declared ones apart: there must be none. */
+  /** The engine's own exceptions, apart from the store's declared faults. There must be none. */
   readonly faults: readonly unknown[];
 }
 
-/** Variants of the decisions, where a run is to break a promise. */
+/** Variants of the decisions, for a run that should break a guarantee. */
 export interface Broken {
   readonly decide?: typeof decide;
   readonly decideContinuity?: typeof decideContinuity;
   readonly decideBatch?: typeof decideBatch;
-  /** Around what one engine is given. */
+  /** Wraps the ports of one engine. */
   readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
 }
 
@@ -93,14 +93,14 @@ export class Simulation implements Struck {
   engine: EngineApi | null = null;
   /** How often the record store was asked for anything. */
   reads = 0;
-  /** What the engines told, in order. */
+  /** The engines' events, in order. */
   readonly told: EngineEvent[] = [];
   /** Strikes that were made. */
   readonly struck = new Set<Strike>();
   readonly #begun: number[] = [];
   #ids = 0;
   #backup: Backup | null = null;
-  /** The next engine begins with records that were put back. */
+  /** Whether the next engine starts with restored records. */
   #isRestored = false;
   readonly faults: unknown[] = [];
 
@@ -129,7 +129,7 @@ export class Simulation implements Struck {
     }
   }
 
-  /** What came of the commands of the other authority. */
+  /** The results of the rival authority's commands. */
   get rivalResults(): readonly TransactionResult[] {
     return [...(this.#rival?.results.values() ?? [])];
   }
@@ -157,7 +157,7 @@ export class Simulation implements Struck {
     await this.time.run(() => false, this.time.nowMs + ms);
   }
 
-  /** Asks the engine that lives now; virtual time passes until it has answered. */
+  /** Calls the current engine, and advances virtual time until it has answered. */
   async ask<T>(question: (engine: EngineApi) => Promise<T>): Promise<T> {
     const engine = this.engine;
     if (engine === null) throw new Error('no engine lives now');
@@ -198,7 +198,7 @@ export class Simulation implements Struck {
     for (const clients of this.clients.values()) clients.stop();
     await this.time.run(() => false, this.time.nowMs + 20_000);
     await this.#settle();
-    // An engine may die over what it is asked again, and then says nothing any more of what is amiss.
+    // Read the incidents first: the engine may die during the repeated commands, and then reports none.
     const incidents = this.engine?.incidents() ?? [];
     await this.#over(askAgain(this.world, this.engine));
     const { results } = this.#operators;
@@ -229,7 +229,7 @@ export class Simulation implements Struck {
     };
   }
 
-  /** Lets time pass until a question is over; an engine that dies over it never answers. */
+  /** Advances time until a call has settled. An engine that dies during it never answers. */
   async #over(asked: Promise<void>): Promise<void> {
     let isOver = false;
     void asked.finally(() => {
@@ -238,23 +238,23 @@ export class Simulation implements Struck {
     await this.time.run(() => isOver, this.time.nowMs + SETTLE_STEP_MS);
   }
 
-  /** Waits for what must come true once faults cease; a restart may wait up to its cap. */
+  /** Waits for the conditions that must hold once faults stop. A restart may wait up to its backoff cap. */
   async #settle(): Promise<void> {
     const { world, shapes } = this;
     for (let waitedMs = 0; ; waitedMs += SETTLE_STEP_MS) {
       await this.#over(this.#operators.refresh(true));
       const judged = { world, shapes, results: this.#operators.results, deploys: this.#scenario.deploys };
       const isSettled = [...admittedByTarget(world).keys()].every((target) => unsettled(judged, target) === null);
-      // Records that were put back may have opened again what had ended.
+      // Restored records may have reopened a transaction that had ended.
       if ((isSettled && judged.results.every((result) => result !== null)) || waitedMs >= SETTLE_LIMIT_MS) break;
       await this.pass(SETTLE_STEP_MS);
     }
-    // A client that waits patiently asks again only a while after what it asks for is back.
+    // A patient client retries only a while after the service is back.
     const isAnswered = (): boolean => [...this.clients.values()].every(({ unanswered }) => unanswered.size === 0);
     let untilMs = this.time.nowMs + SETTLE_STEP_MS;
     while (!isAnswered() && this.time.nowMs < untilMs) {
       await this.time.run(isAnswered, untilMs);
-      // So it is with what nobody waited for, and was led to as this wait went on.
+      // The same goes for a service that nobody waited for, and that was routed during this wait.
       const backMs = world.ledger.of('routed').at(-1)?.atMs ?? 0;
       untilMs = Math.max(untilMs, backMs + SETTLE_STEP_MS);
     }
@@ -288,7 +288,7 @@ export class Simulation implements Struck {
     this.world.listeners.link(up ? 'up' : 'down');
   }
 
-  /** The one that holds the lease, or any that lives, is killed from outside. */
+  /** Kills the lease holder, or else any live process of the target, from outside. */
   kill(target: string): void {
     const victim = holderOf(this.world, target);
     if (victim !== undefined) this.world.end(victim, false);
@@ -298,7 +298,7 @@ export class Simulation implements Struck {
     this.#fortune.next = fault;
   }
 
-  /** A new engine over what is durable; nothing else comes back. */
+  /** Starts a new engine on the durable state. Nothing else survives. */
   begin(): void {
     const world = this.world;
     world.listeners = silent();
@@ -337,9 +337,9 @@ export class Simulation implements Struck {
   }
 
   async #started(): Promise<void> {
-    // One that has died over its start is asked nothing: what was put back is still to be made good with the next.
+    // The engine died during its start. The next one handles any restored records.
     if (this.engine === null) return;
-    // As the daemon does: what the last engine may have died over is told by the next.
+    // Like the daemon, report the events that the last engine may have lost when it died.
     for (const event of this.engine.untold()) noteTold(this.world, this.#scenario.shapes, event);
     this.#home?.started(this.engine);
     if (this.#isRestored) await this.#operators.afterRestoration();
@@ -347,11 +347,11 @@ export class Simulation implements Struck {
     await this.#operators.refresh();
   }
 
-  /** A transaction enters a phase: what is to befall it there does, as soon as the engine has gone on. */
+  /** Schedules the strikes for the phase that a transaction enters. They hit as soon as the engine has continued. */
   #enter({ transaction, target, phase }: Extract<EngineEvent, { event: 'phase' }>): void {
     for (const one of this.#scenario.strikes ?? []) {
       if (this.struck.has(one) || one.phase !== phase || this.#operators.kindOf(transaction) !== one.kind) continue;
-      // Where there is an earlier deployment, it is the last that is struck.
+      // If there are several deployments, only the last is struck.
       if (one.kind === 'deploy' && this.#operators.last !== transaction) continue;
       this.struck.add(one);
       this.time.after(0, () => strike(this, one, target, transaction));
@@ -366,14 +366,14 @@ export class Simulation implements Struck {
     return { ...store, get: (key) => count(store.get(key)), list: (...asked) => count(store.list(...asked)) };
   }
 
-  /** Kills the engine that lives now. */
+  /** Kills the current engine. */
   crash(at: string): void {
     this.#life?.die(at);
   }
 
   #died(at: string): void {
     this.#fortune.crashes += 1;
-    // A program that was being spawned goes down with the daemon: its launcher never let it run.
+    // A program that was being spawned dies with the daemon, because its launcher never let it run.
     if (at === 'after start') this.#tearSpawn();
     this.world.ledger.note({ kind: 'crash', at });
     this.world.listeners = silent();

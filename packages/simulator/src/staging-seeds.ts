@@ -4,10 +4,10 @@ import { dice } from './seed.ts';
 import { refOf } from './world/sources.ts';
 import type { Answering } from './world/traffic.ts';
 
-/** Stages have dice of their own, so that most seeds keep their scenario. */
+/** Stages use a separate random stream, so that most seeds keep their scenario. */
 const APART = 0x57a6;
 
-/** Two short stages, for what runs many times. */
+/** Two short stages, for scenarios that run many times. */
 export const BRIEF: RolloutPolicy = {
   by: 'request',
   stages: [
@@ -22,7 +22,7 @@ export const BRIEF: RolloutPolicy = {
 const VERBS: readonly RolloutVerb[] = ['pause', 'resume', 'resume', 'advance', 'advance-all', 'abort'];
 const ANSWERS: readonly Answering[] = [{ errorRate: 0.4 }, { errorRate: 0.03 }, { hangRate: 0.3 }, { takesMs: 60 }];
 
-/** A rollout may wait for an operator for ever, so one comes by for each deployment, when all else is over. */
+/** A rollout may wait for an operator forever, so one acts for each deployment after everything else is over. */
 export const lateOperator = (target: string, deployments: number, fromMs = 30_000): Scenario['orders'] =>
   Array.from({ length: deployments }, (_, index) => fromMs + 20_000 * index).flatMap((atMs) => [
     { atMs, kind: 'advance-all', target },

@@ -6,24 +6,24 @@ import { pause } from './world/pause.ts';
 import type { Process } from './world/process.ts';
 import { candidateOf, holderOf } from './world/who.ts';
 
-/** How long a freeze, a hold or an outage lasts, where the strike does not say. */
+/** The default duration of a freeze, a hold or an outage. */
 const STRIKE_MS = 400;
 
 /** How long a machine is suspended: longer than a deployment may take. */
 const SUSPENDED_MS = 20_000;
 
-/** What a strike does something to, beside the world. */
+/** What a strike can act on, besides the world. */
 export interface Struck extends Fates {
   readonly engine: EngineApi | null;
   kill(target: string): void;
-  /** Copies the records; later they are put back so. */
+  /** Backs up the records, for a later `restore`. */
   backUp(): void;
   restore(): void;
-  /** Lets the next effect or durable write meet it. */
+  /** Applies the fault to the next effect or durable write. */
   meets(fault: FaultName): void;
 }
 
-/** Does a fault to a transaction and its target, now. */
+/** Injects a fault into a transaction and its target now. */
 export function strike(
   struck: Struck,
   { fault, lastsMs = STRIKE_MS }: Pick<Strike, 'fault' | 'lastsMs'>,

@@ -1,6 +1,6 @@
 import { type BackPhase, PHASES, type Phase } from '@idunn/authority';
 
-/** What may befall a transaction in a phase, one thing at a time. */
+/** The faults that may hit a transaction in a phase, one at a time. */
 export const FAULTS = [
   'daemon-killed',
   'candidate-killed',
@@ -41,11 +41,11 @@ export interface Strike {
   readonly kind: StrikeKindName;
   readonly phase: Phase | BackPhase;
   readonly fault: FaultName;
-  /** How long a freeze, a hold or an outage lasts that strikes it; a moment, where nothing is said. */
+  /** How long the strike's freeze, hold or outage lasts. The default is brief. */
   readonly lastsMs?: number;
 }
 
-/** Why a cell of the table cannot be; `null` where it can, and then a run must reach it. */
+/** Why a cell of the table is impossible. Returns `null` if it is possible, and then a run must reach it. */
 export function impossible({ kind, phase }: Strike): string | null {
   if (kind === 'deploy') return null;
   if (phase === 'planned' && kind === 'continuity')

@@ -3,7 +3,10 @@ import type { Misfortune, Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
-/** The points to try, both ends included. Counted from the last, so that scenarios which begin alike try others. */
+/**
+ * The points to try, including both ends. They are counted from the last, so that scenarios with the same beginning try
+ * different ones.
+ */
 export function pointsTried(first: number, last: number, stride: number): readonly number[] {
   const count = Math.floor((last - first) / stride) + 1;
   return Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stride);
@@ -17,7 +20,9 @@ export interface Sweep {
   readonly failing: readonly { readonly crashAt: number; readonly report: Report }[];
 }
 
-/** Runs a scenario once for each crash point, or every so many: the engine dies there, and a new one goes on. */
+/**
+ * Runs a scenario once for each crash point, or for every `stride`th. The engine dies there, and a new one continues.
+ */
 export async function sweep(scenario: Scenario, broken?: Broken, stride = 1): Promise<Sweep> {
   const calm = await run({ ...scenario, crashAt: null }, broken);
   const outcomes = new Set<string>();
@@ -30,7 +35,7 @@ export async function sweep(scenario: Scenario, broken?: Broken, stride = 1): Pr
   return { points: calm.points, outcomes, failing };
 }
 
-/** What came of one misfortune: in which phase it struck, and how the last command ended. */
+/** The result of one misfortune: the phase in which it struck, and how the last command ended. */
 export interface StrikeResult {
   readonly at: number;
   readonly phase: string;
@@ -57,14 +62,16 @@ export async function misfortunes(scenario: Scenario, what: Misfortune, every = 
   return struck;
 }
 
-/** What came of a scenario in which one answer, reading or write met a fault behind a crash point. */
+/** The result of a scenario in which one reply, reading or write met a fault after a crash point. */
 export interface Met {
   readonly at: number;
   readonly outcome: string;
   readonly violations: Report['violations'];
 }
 
-/** Runs a scenario once for each crash point, or every so many: what comes next and can meets the fault. */
+/**
+ * Runs a scenario once for each crash point, or for every nth. The next operation that the fault can apply to meets it.
+ */
 export async function meeting(scenario: Scenario, fault: FaultName, every = 1): Promise<readonly Met[]> {
   const calm = await run(scenario);
   const met: Met[] = [];

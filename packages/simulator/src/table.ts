@@ -11,13 +11,13 @@ import {
   type StrikeKindName,
 } from './strikes.ts';
 
-/** One cell of phase × fault × transaction kind: it was run, or says why it cannot be. */
+/** One cell of phase × fault × transaction kind. It was either run, or gives the reason why it is impossible. */
 export type Cell = Strike &
   (
     | { readonly reached: true; readonly outcome: string; readonly violations: readonly Violation[] }
     | { readonly reached: false }
   ) & {
-    /** Why the cell cannot be; `null` where it can. */
+    /** Why the cell is impossible, or `null`. */
     readonly because: string | null;
   };
 
@@ -26,8 +26,8 @@ export const STRIKES: readonly Strike[] = KINDS.flatMap((kind) =>
 );
 
 /**
- * The smallest run in which a transaction of the kind enters the phase, and the fault strikes there. A restart aborts
- * when what it launched dies or it is cancelled before its fence, and returns when what it launched never is ready.
+ * The smallest run in which a transaction of this kind enters the phase, where the fault strikes. A restart aborts if
+ * its launch dies or it is cancelled before its fence. It rolls back if its launch never becomes ready.
  */
 function struck(strike: Strike, seed = 1): Scenario {
   const { kind, phase } = strike;
@@ -51,7 +51,7 @@ function struck(strike: Strike, seed = 1): Scenario {
   }
 }
 
-/** Runs one cell, also one that cannot be: nothing may get there. */
+/** Runs one cell, even an impossible one, which no run may reach. */
 export async function cellOf(strike: Strike): Promise<Cell> {
   const because = impossible(strike);
   const simulation = new Simulation(struck(strike));
@@ -60,7 +60,7 @@ export async function cellOf(strike: Strike): Promise<Cell> {
   return { ...strike, reached: true, because, outcome: results.at(-1)?.outcome ?? 'open', violations };
 }
 
-/** The table as text: `+` ran clean, `!` broke a promise, `-` cannot be, a blank was not reached. */
+/** The table as text: `+` ran clean, `!` broke a guarantee, `-` is impossible, and a blank was not reached. */
 export function printed(cells: readonly Cell[]): string {
   const at = (kind: StrikeKindName, phase: Strike['phase'], fault: FaultName): string => {
     const cell = cells.find((one) => one.kind === kind && one.phase === phase && one.fault === fault);

@@ -1,16 +1,16 @@
 import type { Report } from './run.ts';
 
-/** How often something was, by its name. */
+/** Occurrence counts by name. */
 type Counts = Readonly<Record<string, number>>;
 
-/** What came of the scenarios of some seeds. */
+/** The results of the scenarios of some seeds. */
 export interface SeedTally {
   readonly seeds: number;
   readonly crashes: number;
   readonly acked: number;
   /** Transactions that were begun, by kind. */
   readonly transactions: Counts;
-  /** What came of the deployments; `open`: they never ended. */
+  /** The deployments' outcomes. `open` means that they never ended. */
   readonly outcomes: Counts;
   readonly faults: Counts;
   /** How often a transaction entered each phase. */

@@ -3,19 +3,19 @@ import type { Clock, Timers } from '@idunn/kernel';
 interface Due {
   readonly atMs: number;
   readonly order: number;
-  /** `null` once it was called off. */
+  /** `null` once the event is cancelled. */
   fire: (() => void) | null;
-  /** No promise goes on because of it, unless it says so. */
+  /** The event resumes no promise, unless it calls `stir`. */
   readonly aside: boolean;
 }
 
 const before = (a: Due, b: Due): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 
-/** What is due, earliest first (a binary heap); at one instant in the order in which it was asked for. */
+/** Scheduled events, earliest first (a binary heap). Events at the same instant keep their scheduling order. */
 class Agenda {
   readonly #heap: Due[] = [];
 
-  /** The next that was not called off. */
+  /** The next event that is not cancelled. */
   get next(): Due | undefined {
     while (this.#heap[0]?.fire === null) this.shift();
     return this.#heap[0];
@@ -57,8 +57,8 @@ class Agenda {
 const EVENTS_LIMIT = 300_000;
 
 /**
- * Virtual time: nothing passes but what the next due event needs. Between two events every promise that can go on goes
- * on, so the order is the seed's alone.
+ * Virtual time jumps from one scheduled event to the next. Between two events, every promise that can continue does so,
+ * so only the seed determines the order.
  */
 export class VirtualTime {
   #nowMs = 1_000;
@@ -90,12 +90,12 @@ export class VirtualTime {
     };
   }
 
-  /** What a monotonic clock reads; it may have stood still while time passed. */
+  /** The monotonic clock's reading. That clock may have been stopped while time passed. */
   get monotonicMs(): number {
     return (this.#standsSinceMs ?? this.#nowMs) - this.#stoodMs;
   }
 
-  /** The monotonic clock stands still for a while: what measures by it waits for longer. */
+  /** Stops the monotonic clock for a while, so waits that use it take longer. */
   standStill(forMs: number): void {
     if (this.#standsSinceMs !== null) return;
     this.#standsSinceMs = this.#nowMs;
@@ -105,7 +105,9 @@ export class VirtualTime {
     });
   }
 
-  /** The machine was suspended, and its clocks ran on: whatever was due meanwhile comes late, and at once. */
+  /**
+   * Simulates a suspend during which the clocks keep running. All events that became due fire late, at the same time.
+   */
   suspend(forMs: number): void {
     this.#nowMs += forMs;
     this.#suspendedMs += forMs;
@@ -115,7 +117,7 @@ export class VirtualTime {
     return `boot-${this.#boot}`;
   }
 
-  /** The wall clock jumps; nothing may care (F29). */
+  /** Makes the wall clock jump. This must not affect anything (F29). */
   stepWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }
@@ -130,12 +132,15 @@ export class VirtualTime {
     return this.#add(delayMs, fire, false);
   }
 
-  /** As `after`, for a deed after which no promise goes on but where it calls `stir`: none has to be waited for. */
+  /**
+   * Like `after`, for a callback that resumes no promise unless it calls `stir`. The run then need not wait for
+   * promises.
+   */
   aside(delayMs: number, fire: () => void): () => void {
     return this.#add(delayMs, fire, true);
   }
 
-  /** Somebody was told of the deed at hand: what goes on because of it does before the next one. */
+  /** Signals that the current event notified a listener. Promises that it resumed run before the next event. */
   stir(): void {
     this.#stirred = true;
   }
@@ -155,12 +160,15 @@ export class VirtualTime {
     });
   }
 
-  /** Runs until `done` says so or `untilMs` has come, suspended time apart; answers whether it was `done`. */
+  /**
+   * Runs until `done` returns true or `untilMs` is reached, not counting suspended time. Returns whether `done` ended
+   * the run.
+   */
   async run(done: () => boolean, untilMs: number): Promise<boolean> {
     const suspendedMs = this.#suspendedMs;
     this.#runs += 1;
     try {
-      // Whoever calls may be none of the promises: they come before the first tick.
+      // The caller may not be in a microtask. Enter one, so that pending promises run before the first tick.
       await Promise.resolve();
       for (;;) {
         await this.#settled();
@@ -172,7 +180,7 @@ export class VirtualTime {
     }
   }
 
-  /** One event after the other until a promise may go on; answers whether the run is to go on. */
+  /** Fires events in order until one may have resumed a promise. Returns whether the run should continue. */
   #untilStirred(untilMs: number): boolean {
     this.#stirred = false;
     while (!this.#stirred) {
@@ -192,8 +200,8 @@ export class VirtualTime {
   }
 
   /**
-   * Every microtask has run. Ticks come after the last of them, but all at once: where several wait for time to pass,
-   * each takes a turn of the event loop.
+   * Resolves once every microtask has run. Ticks run after the last microtask, but all in one batch. So with concurrent
+   * runs, each waits for a turn of the event loop instead.
    */
   #settled(): Promise<void> {
     return new Promise((resolve) => {

@@ -6,7 +6,9 @@ import { noteRefusal, withKey } from './login/key.ts';
 
 const RETRY_FIRST_MS = 250;
 const RETRY_LIMIT_MS = 3_000;
-/** Such a message gets a task of its own: a large fleet's first ones come in one chunk. */
+/**
+ * A message longer than this is handled in its own task, because a large fleet's first messages arrive in one chunk.
+ */
 const LONG_MESSAGE_CHARACTERS = 20_000;
 
 const unreachable = (reason: string): RefusalAnswer => ({
@@ -15,7 +17,7 @@ const unreachable = (reason: string): RefusalAnswer => ({
   remedy: 'Run `idunn doctor` on the daemon’s machine. If you came over SSH, check that the connection still stands.',
 });
 
-/** Every request of the page. Answers a response only if it is a success. */
+/** Sends every request of the page. Returns the response on success, and a refusal otherwise. */
 export async function request(path: string, init: RequestInit = {}): Promise<Answer<Response>> {
   const response = await fetch(path, withKey(init)).catch(() => null);
   if (response === null) return { ok: false, refusal: unreachable('the daemon does not answer') };
@@ -42,8 +44,8 @@ export async function post<T>(path: string, body: unknown, signal?: AbortSignal)
 }
 
 /**
- * The answer to a GET; `null` until it has come, and for the path `null`. A new `refreshKey` asks again, and the old
- * answer stays meanwhile.
+ * The result of a GET; `null` until it arrives, or if `path` is `null`. A new `refreshKey` refetches, and the old
+ * result stays meanwhile.
  */
 export function useAnswer<T>(path: string | null, refreshKey?: unknown): Answer<T> | null {
   const [last, setLast] = useState<{ path: string; answer: Answer<T> } | null>(null);
@@ -59,15 +61,15 @@ export function useAnswer<T>(path: string | null, refreshKey?: unknown): Answer<
 export type OnMessage<T> = (data: T, event: string) => void;
 
 export interface StreamOptions {
-  /** The connection has ended or could not be made. The stream tries again. */
+  /** Called when the connection closes or cannot be made. The stream then retries. */
   readonly onLost?: (why: RefusalAnswer) => void;
-  /** A connection that says nothing for so long counts as lost. */
+  /** A connection that is silent for this long counts as lost. */
   readonly silenceLimitMs?: number;
 }
 
 /**
- * Follows server-sent events, and resumes after the last id when the connection is lost. Ends with `null` once `signal`
- * aborts, or with the daemon's refusal.
+ * Follows server-sent events, and resumes after the last id when the connection is lost. Returns `null` once `signal`
+ * aborts, or the daemon's refusal.
  */
 export async function stream<T>(
   path: string,

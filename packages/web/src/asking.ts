@@ -11,7 +11,7 @@ interface Asking<T> {
   readonly ask: () => void;
 }
 
-/** A GET that costs the daemon something, so it is repeated only by `ask`. The old answer stays meanwhile. */
+/** A GET that is expensive for the daemon, so only `ask` repeats it. The old result stays meanwhile. */
 export function useAsked<T>(path: string, atOnce: boolean): Asking<T> {
   const [isAsking, setAsking] = useState(atOnce);
   const [answer, setAnswer] = useState<Answer<T> | null>(null);
@@ -29,7 +29,7 @@ export function useAsked<T>(path: string, atOnce: boolean): Asking<T> {
   return { answer, isAsking, ask: () => setAsking(true) };
 }
 
-/** Changes when the history grows. Many entries have no event, so a visible tab asks for the newest one. */
+/** Changes when the history grows. Many entries have no event, so a visible tab polls for the newest one. */
 export function useHistoryHead(): string | undefined {
   const [head, setHead] = useState<string>();
   useEffect(() => {

@@ -12,7 +12,7 @@ export function setDaemonTime(at: string): void {
   aheadMs = Date.parse(at) - Date.now();
 }
 
-/** Calls `act` once after a time. Answers what cancels that. */
+/** Calls `act` once after a delay. Returns a function that cancels the call. */
 export function after(delayMs: number, act: () => void): () => void {
   const timer = setTimeout(act, delayMs);
   return () => clearTimeout(timer);
@@ -45,5 +45,5 @@ function subscribe(reader: () => void): () => void {
   };
 }
 
-/** The daemon's time, renewed each second. */
+/** The daemon's time, updated each second. */
 export const useNow = (): number => useSyncExternalStore(subscribe, () => ticked);

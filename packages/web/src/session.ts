@@ -9,7 +9,7 @@ export interface PageSession {
 
 export const SessionContext = createContext<PageSession | null>(null);
 
-/** Who is logged in; `null` until the daemon has said so. */
+/** The logged-in user's session; `null` until the daemon has confirmed it. */
 export const useSession = (): PageSession | null => useContext(SessionContext);
 
 /** Only chooses which buttons the page offers. The daemon checks each request itself. */

@@ -1,6 +1,6 @@
 /**
- * What the program needs that speaks for others: it reads their activation directories and signs their presence, as
- * they would themselves.
+ * What the attendant needs to report for other programs: it reads their activation directories and signs their presence
+ * as they would.
  */
 export { readLines, writeLine } from './edge/lines.ts';
 export { type Machine, realMachine } from './edge/machine.ts';

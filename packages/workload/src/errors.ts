@@ -1,4 +1,4 @@
-/** What the SDK can refuse, each with what to do about it. The same codes stand in Idunn's error catalogue. */
+/** The SDK's error codes, each with its remedy. The same codes are in Idunn's error catalogue. */
 const REMEDIES = {
   'workload-not-managed': 'Start the program through `idunn up`, or use Idunn.standalone({...}) while developing.',
   'workload-launch-invalid': 'Run `idunn up TARGET` again, to create a fresh activation directory.',
@@ -61,5 +61,5 @@ export class NotWriter extends IdunnError {
   }
 }
 
-/** What to say about something that was thrown. */
+/** The message of a thrown value. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -5,7 +5,7 @@ export type Handler<A> = (argument: A) => void | Promise<void>;
 /** `done` when no handler was asynchronous: what follows may happen in the same tick. */
 export type HandlerRun = { readonly kind: 'done' } | { readonly kind: 'running'; readonly promise: Promise<unknown> };
 
-/** Calls handlers side by side; one that throws counts as a rejection. */
+/** Calls the handlers concurrently. A handler that throws counts as a rejection. */
 export function runHandlers<A>(handlers: readonly Handler<A>[], argument: A): HandlerRun {
   try {
     const pending = handlers.map((handler) => handler(argument)).filter((result) => result instanceof Promise);
@@ -15,7 +15,7 @@ export function runHandlers<A>(handlers: readonly Handler<A>[], argument: A): Ha
   }
 }
 
-/** Resolves `true` when `promise` has ended, `false` when the limit came first; rejects as `promise` does. */
+/** Resolves `true` if `promise` resolves in time, and `false` if the limit comes first. Rejects if `promise` does. */
 export async function within(promise: Promise<unknown>, limitMs: number, machine: Machine): Promise<boolean> {
   const limit = Promise.withResolvers<false>();
   const withdraw = machine.after(limitMs, () => {

@@ -18,20 +18,20 @@ import { prepareStandalone, type StandaloneOptions } from './standalone.ts';
 import { runStop, STOP_LIMIT_MS, type StopHandler } from './stop.ts';
 
 export interface ConnectOptions {
-  /** The schema of the state that this program reads and writes, in its own words; required when it has state. */
+  /** The state schema that this program reads and writes, as the program declares it. Required if it has state. */
   readonly stateSchema?: string;
-  /** What this program offers, in its own words. */
+  /** The capabilities that this program declares. */
   readonly capabilities?: readonly Capability[];
   /** How long the onStop handlers may take together. */
   readonly stopLimitMs?: number;
-  /** Takes the SDK's own log lines, secrets already removed; standard error otherwise. */
+  /** Receives the SDK's own log lines, with secrets removed. The default is standard error. */
   readonly log?: (line: string) => void;
 }
 
 export type GrantHandler = Handler<{ readonly epoch: number }>;
 export type RelinquishHandler = Handler<void>;
 
-/** Outside of tests always the real ones. */
+/** Only tests replace these. */
 export interface SystemPorts {
   readonly machine: Machine;
   readonly program: Program;
@@ -39,10 +39,10 @@ export interface SystemPorts {
 
 const REAL: SystemPorts = { machine: realMachine, program: realProgram };
 
-/** How long asynchronous onRelinquish handlers may hold the answer back; the authority goes on without it anyway. */
+/** How long asynchronous onRelinquish handlers may delay the reply. The authority continues without it anyway. */
 const RELINQUISH_LIMIT_MS = 1_000;
 
-/** A program's side of Idunn: who it is, how it is, and whether it may write. One for each process. */
+/** A program's side of Idunn: its identity, its health, and whether it may write. Use one for each process. */
 export class Idunn {
   readonly #launch: LaunchDocument;
   readonly #activation: LoadedActivation;
@@ -65,9 +65,9 @@ export class Idunn {
   #unsaidFirstWrite: { readonly epoch: number; readonly atMs: number } | null = null;
 
   /**
-   * Joins the Idunn that started this program: reads the activation directory, listens for the authority and looks for
-   * the observer. Throws `IdunnError`: `workload-not-managed` outside of Idunn, `workload-launch-invalid` and its like
-   * for a directory that cannot be trusted.
+   * Connects to the Idunn that started this program: reads the activation directory, listens for the authority and
+   * connects to the observer. Throws `IdunnError`: `workload-not-managed` outside Idunn, or `workload-launch-invalid`
+   * and similar codes for a directory that cannot be trusted.
    */
   static async connect(options: ConnectOptions = {}, edges: SystemPorts = REAL): Promise<Idunn> {
     const directory = edges.program.environment('IDUNN_ACTIVATION_DIRECTORY');
@@ -85,9 +85,7 @@ export class Idunn {
     return idunn;
   }
 
-  /**
-   * For development, without Idunn around: the program grants itself the lease of databases that Idunn does not manage.
-   */
+  /** For development without Idunn: the program grants itself the lease on databases that Idunn does not manage. */
   static async standalone(options: StandaloneOptions & ConnectOptions, edges: SystemPorts = REAL): Promise<Idunn> {
     const { activation, grant } = prepareStandalone(options, edges.machine);
     const idunn = new Idunn(activation, { stateSchema: activation.launch.state?.schema ?? '', ...options }, edges);
@@ -144,7 +142,10 @@ export class Idunn {
     return this.#launch.revision;
   }
 
-  /** The epoch that this program writes under; `null` while it may not write. A write can be refused all the same. */
+  /**
+   * The epoch that this program writes under, or `null` while it may not write. Even with an epoch, a write can be
+   * refused.
+   */
   get epoch(): number | null {
     return this.#lease.epoch;
   }
@@ -155,14 +156,17 @@ export class Idunn {
   }
 
   /**
-   * Opens a SQLite store of the state contract, guarded. Open it before `warm()`, and once: each call is another
-   * connection. Throws `IdunnError` when the file could be another database than the authority means.
+   * Opens a guarded SQLite store of the state contract. Call it once, before `warm()`: each call opens another
+   * connection. Throws `IdunnError` if the file might not be the database that the authority means.
    */
   store(id: string, options: { readonly driver?: SqliteDriver } = {}): GuardedStore {
     return this.#shelf.take(id, this.#lease, options.driver);
   }
 
-  /** The absolute path of a store of kind `files`. Nothing guards it: its fence is the end of the process. */
+  /**
+   * The absolute path of a store of kind `files`. Its writes are not guarded, and are fenced only by stopping the
+   * process.
+   */
   path(id: string): string {
     return this.#shelf.path(id);
   }
@@ -172,7 +176,7 @@ export class Idunn {
     return this.#activation.secrets.value(name);
   }
 
-  /** Listens on the endpoint that Idunn chose, or on its Unix socket, and says so in the presence. */
+  /** Listens on the endpoint that Idunn chose, or on its Unix socket, and reports it in the presence. */
   async listen(server: Server): Promise<Endpoint> {
     const { endpoint, socket } = this.#launch;
     if (endpoint === null) throw new IdunnError('workload-no-endpoint', 'This launch has no endpoint to listen on');
@@ -188,15 +192,15 @@ export class Idunn {
     return { host: endpoint.host, port, ...(typeof socket === 'string' ? { path: socket } : {}) };
   }
 
-  /** Says where the program listens, when it opened its endpoint by itself. */
+  /** Reports where the program listens, if it opened its endpoint itself. */
   listening(endpoint: Endpoint): void {
     this.#endpoint = endpoint;
     this.#say();
   }
 
   /**
-   * Ready to be granted the lease, or to become active: everything is loaded that can be. Every store is looked at
-   * again.
+   * Reports that the program has loaded all it can, and is ready to get the lease or become active. It rechecks every
+   * store.
    */
   warm(): void {
     this.#shelf.inspect();
@@ -206,7 +210,10 @@ export class Idunn {
     if (grant !== null) this.#lease.grant(grant);
   }
 
-  /** Serves. A program with state becomes active by its grant; it calls this to end `degraded`. */
+  /**
+   * Reports that the program is serving. A program with state becomes active on its grant, and calls this to leave
+   * `degraded`.
+   */
   active(): void {
     if (this.#launch.state !== null && this.#lease.epoch === null) {
       throw new IdunnError('workload-not-granted', 'A program with state cannot be active before it holds the lease');
@@ -214,32 +221,38 @@ export class Idunn {
     this.#become('active', '');
   }
 
-  /** Serves, but not as it should. */
+  /** Reports that the program is serving, but impaired. */
   degraded(why: string): void {
     this.#become('degraded', why);
   }
 
-  /** Cannot serve, and will not by itself. */
+  /** Reports that the program cannot serve, and will not recover by itself. */
   failed(why: string): void {
     this.#become('failed', why);
   }
 
-  /** Runs under each new grant, before `active` is said. It may write already. When it throws, `failed` is said. */
+  /**
+   * The handler runs on each new grant, before `active` is reported, and may already write. If it throws, `failed` is
+   * reported.
+   */
   onGrant(handler: GrantHandler): void {
     this.#grantHandlers.push(handler);
   }
 
-  /** Runs when the lease is to be given up; new writes are refused already. Keep it short: the handover waits. */
+  /**
+   * The handler runs when the lease must be given up, after new writes are blocked. Keep it short, because the handover
+   * waits.
+   */
   onRelinquish(handler: RelinquishHandler): void {
     this.#relinquishHandlers.push(handler);
   }
 
-  /** Runs when the program is asked to end; then everything is closed and the process exits. */
+  /** The handler runs when the program is asked to stop. Then everything is closed and the process exits. */
   onStop(handler: StopHandler): void {
     this.#stopHandlers.push(handler);
   }
 
-  /** Leaves Idunn: closes the stores, the channel and the link to the observer. The process goes on. */
+  /** Disconnects from Idunn: closes the stores, the channel and the link to the observer. The process keeps running. */
   close(): void {
     this.#lease.stop();
     this.#presenter.stop();
@@ -282,7 +295,7 @@ export class Idunn {
     else this.#lease.grant(grant);
   }
 
-  /** Without asynchronous handlers `active` is said in the same tick: the write gap is measured through here. */
+  /** Without asynchronous handlers, `active` is reported in the same tick. This path counts towards the write gap. */
   #granted({ epoch }: GrantedLease): void {
     const running = runHandlers(this.#grantHandlers, { epoch });
     const activate = (): void => {

@@ -28,8 +28,9 @@ const LEASE_TABLES = `
   INSERT OR IGNORE INTO idunn_lease VALUES (1, '${STATE_ID}', 0, NULL, NULL, '');`;
 
 /**
- * Plays the authority for one development process: fresh keys, and a lease row that names it under the next epoch, so
- * that an older development process stops writing. A database that Idunn manages is refused, never taken over (I1).
+ * Acts as the authority for one development process. It creates fresh keys, and a lease row that names the process
+ * under the next epoch, so that an older development process stops writing. A database that Idunn manages is refused,
+ * never taken over (I1).
  */
 export function prepareStandalone(
   options: StandaloneOptions,
@@ -80,7 +81,7 @@ export function prepareStandalone(
   };
 }
 
-/** Names `activation` in every store under one epoch above all of theirs; answers the epoch. */
+/** Writes `activation` into every store's lease row, under one epoch above all of theirs. Returns that epoch. */
 function grantTo(activation: string, paths: readonly string[]): number {
   const databases = paths.map((path) => ({ path, database: new DatabaseSync(path) }));
   try {

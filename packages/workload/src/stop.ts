@@ -8,8 +8,8 @@ export type StopHandler = () => void | Promise<void>;
 export const STOP_LIMIT_MS = 10_000;
 
 /**
- * Ends the program: the handlers run side by side, and the end comes as soon as they are done (F25), or at the limit.
- * `end` is told the exit code: 0, or 1 with a reason when a handler failed or did not end in time.
+ * Stops the program. The handlers run concurrently, and `end` is called as soon as they finish (F25), or at the limit.
+ * It gets exit code 0, or 1 with a reason if a handler failed or timed out.
  */
 export async function runStop(
   handlers: readonly StopHandler[],

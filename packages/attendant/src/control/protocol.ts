@@ -1,12 +1,15 @@
 import { z } from 'zod';
 import { recordSchema } from '../model/record.ts';
 
-/** Rises when a message changes its meaning. `hello` and `stop` never do: an older attendant can always be replaced. */
+/**
+ * Increases when a message changes its meaning. `hello` and `stop` never change, so an older attendant can always be
+ * replaced.
+ */
 export const PROTOCOL = 2;
 
 const activation = recordSchema.shape.activation;
 
-/** What may be asked, by operation. `hello` comes first on every connection. */
+/** The request schemas, by operation. `hello` comes first on every connection. */
 export const asks = {
   hello: z.looseObject({ fleet: z.string() }),
   attend: recordSchema.pick({ activation: true, directory: true, pid: true, startTime: true }),

@@ -11,7 +11,7 @@ export interface ControlParts {
   readonly fleet: string;
   readonly build: string;
   readonly timers: Timers;
-  /** Begins the attendant's end. */
+  /** Starts the attendant's shutdown. */
   readonly stop: () => void;
   readonly log: (line: string) => void;
 }
@@ -41,7 +41,10 @@ const handlers: Handlers = {
   },
 };
 
-/** The control socket: lines of JSON, request ids, one reply each; each presence is told unasked as it is signed. */
+/**
+ * Serves the control socket: JSON lines with request ids, one reply per request. Each presence is pushed to the clients
+ * as it is signed.
+ */
 export function listenForControl(path: string, parts: ControlParts): Promise<PrivateServer> {
   const sockets = new Set<Socket>();
   return listenPrivately(path, parts.timers, (socket) => {

@@ -1,26 +1,26 @@
 import type { PresenceState } from '@idunn/workload/attending';
 
 export interface Thresholds {
-  /** Good readings in a row that are a verdict. */
+  /** The number of consecutive good readings needed for a verdict. */
   readonly successes: number;
-  /** Bad readings in a row that are a verdict. */
+  /** The number of consecutive bad readings needed for a verdict. */
   readonly failures: number;
 }
 
-/** What the readings so far come to; `unproven` until the first verdict. */
+/** The result of the readings so far. `unproven` until the first verdict. */
 export type ProbeVerdict = 'unproven' | 'good' | 'bad';
 
 export interface ProbeHealth {
   readonly verdict: ProbeVerdict;
-  /** The newest readings of one kind in a row; `null` before the first. */
+  /** The current streak of readings with the same result. `null` before the first reading. */
   readonly run: { readonly good: boolean; readonly count: number } | null;
 }
 
 export const healthOf = (verdict: ProbeVerdict): ProbeHealth => ({ verdict, run: null });
 
 /**
- * One reading more. A verdict changes only by as many readings of one kind in a row as the contract says (F11); a
- * program that was never good is not `bad`, it is still starting.
+ * Adds one reading. The verdict changes only after as many consecutive equal readings as the contract requires (F11). A
+ * program that was never good is still starting, not `bad`.
  */
 export function judge(health: ProbeHealth, good: boolean, { successes, failures }: Thresholds): ProbeHealth {
   const count = health.run?.good === good ? health.run.count + 1 : 1;
@@ -29,17 +29,17 @@ export function judge(health: ProbeHealth, good: boolean, { successes, failures 
   return { verdict: count >= failures && health.verdict === 'good' ? 'bad' : health.verdict, run };
 }
 
-/** What bears on a program's state beside its health. */
+/** The inputs to a program's presence state other than its health. */
 export interface WritePermission {
   readonly stateful: boolean;
-  /** The granted epoch; `null` before the grant, and for ever without state. */
+  /** The granted epoch. `null` before the grant, and always for a stateless program. */
   readonly epoch: number | null;
 }
 
 /**
- * What is signed for the program; `null`: nothing yet. A program without state is silent until it is proven, because
- * its `warming` would say that it may take the traffic over (I7). One with state waits in its launcher: it warms from
- * the begin, and is active only under its grant.
+ * The presence state to sign for the program, or `null` if there is none yet. A stateless program gets no presence
+ * until it is proven healthy, because `warming` would mean that it may take over the traffic (I7). A stateful program
+ * waits in its launcher, so it is `warming` from the start and becomes active only after its grant.
  */
 export function stateOf(health: ProbeHealth, { stateful, epoch }: WritePermission): PresenceState | null {
   if (stateful && epoch === null) return 'warming';

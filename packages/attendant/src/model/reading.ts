@@ -1,14 +1,14 @@
 /** What one probe found. */
 export interface ProbeResult {
   readonly good: boolean;
-  /** What was asked and answered, in words: `GET /health answered 503`. */
+  /** A description of the request and its result: `GET /health answered 503`. */
   readonly said: string;
   readonly status: number | null;
-  /** The begin of the answer's body, or of a command's output; `null` without one. */
+  /** The start of the response body or the command's output. `null` if there is none. */
   readonly body: string | null;
 }
 
-/** A finding with its time on the monotonic clock, secrets taken out (F30). */
+/** A probe result with its time on the monotonic clock. Secrets are redacted (F30). */
 export interface ProbeReading extends ProbeResult {
   readonly atMs: number;
   readonly tookMs: number;
@@ -27,7 +27,7 @@ export const bad = (said: string, more: Partial<ProbeResult> = {}): ProbeResult 
   good: false,
 });
 
-/** One line for people: what was found last (F5). */
+/** Formats a probe result as one human-readable line (F5). */
 export function sentenceOf({ said, body }: ProbeResult): string {
   const shown = body?.replaceAll(/\s+/g, ' ').trim() ?? '';
   return shown === '' ? said : `${said}: ${shown}`;

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { connectPinned } from '@idunn/kernel/ownership';
 
-/** Where a program is probed: at its Unix socket where it has one, else at its port. */
+/** Where a program is probed: at its Unix socket if it has one, otherwise at its port. */
 export interface Address {
   readonly host: string;
   readonly port: number;

@@ -7,8 +7,8 @@ import { bad, good, type ProbeResult } from '../model/reading.ts';
 type CommandProbe = Extract<AttendedProbe, { kind: 'command' }>;
 
 /**
- * Runs a command as the program itself would be run, in a process group of its own, which ends with the probe whatever
- * was left in it. Its exit code is the reading.
+ * Runs a command the way the program itself would be run, in its own process group. The whole group is killed when the
+ * probe ends. The exit code is the reading.
  */
 export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const [program = '', ...args] = probe.argv;
@@ -27,7 +27,7 @@ export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Ma
       verdict = finding;
       withdraw();
       endGroup(child);
-      // A process that cannot die holds up its own target only.
+      // A process that cannot be killed delays only its own target.
       withdraw = machine.after(LIMITS.commandEndMs, () => finish(finding));
     };
     let withdraw = machine.after(timeoutMs, () => endAs(bad(`${program} did not end within ${timeoutMs} ms`)));
@@ -43,7 +43,7 @@ export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Ma
       verdict ??= judged(program, code, signal);
       withdraw();
       endGroup(child);
-      // What it wrote last is still in the pipes; who left the group may hold them open.
+      // The last output is still in the pipes. A process that left the group may hold them open.
       withdraw = machine.after(LIMITS.outputEndMs, () => finish(verdict as ProbeResult));
     });
     child.on('close', () => verdict !== null && finish(verdict));
@@ -59,11 +59,11 @@ function judged(program: string, code: number | null, signal: string | null): Pr
   return bad(code === null ? `${program} was ended by ${signal}` : `${program} ended with ${code}`, { status: code });
 }
 
-/** The group is the child's own: its id is the child's pid, which nobody else can have while one member lives. */
+/** The group's id is the child's pid. No other process can get that id while a member of the group is alive. */
 function endGroup(child: ChildProcess): void {
   try {
     killGroup(child);
   } catch {
-    // Nobody in it may be signalled.
+    // No process in the group can be signalled.
   }
 }

@@ -7,8 +7,8 @@ import { type Address, connectTo } from './address.ts';
 type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
 
 /**
- * One request on a connection of its own, so that a server that serves one connection at a time is never kept from its
- * users. A redirect is an answer like any other: it is not followed, and its goal is shown (F5).
+ * Sends one request on its own connection, so the probe never blocks the users of a server that handles one connection
+ * at a time. A redirect counts as an ordinary response: it is not followed, and its location is shown (F5).
  */
 export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const { method, path } = probe;
@@ -56,7 +56,7 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
   });
 }
 
-/** A page that a program shows while it starts passes by itself; a wrong path, or a host that is unknown, does not. */
+/** A startup page goes away by itself. A wrong path or an unknown host does not. */
 const NAME_ANOTHER =
   'if this persists, name a path in [health] that answers by itself, or the host that it is asked under';
 

@@ -3,8 +3,8 @@ import { bad, type ProbeResult } from '../model/reading.ts';
 import type { Probing } from './probe.ts';
 
 /**
- * What a finding says of the program itself. A good answer that somebody else's socket gave is none: a port that was
- * free when it was picked may be another's by now (I5, I7).
+ * Checks that a probe result came from the program itself. A good response from another process's socket does not
+ * count: a port that was free when it was picked may since have been taken (I5, I7).
  */
 export async function ofItself(
   finding: ProbeResult,

@@ -13,12 +13,12 @@ import { probeTcp } from './tcp.ts';
 export interface Probing {
   readonly probe: AttendedProbe;
   readonly endpoint: LaunchDocument['endpoint'];
-  /** Where the program serves in the place of the endpoint's port. */
+  /** The Unix socket that the program serves on instead of the endpoint's port. */
   readonly socket?: string | null;
   readonly timeoutMs: number;
 }
 
-/** Looks at a program once. Whatever goes wrong is a bad finding with its reason, never an exception. */
+/** Probes a program once. Never throws: any failure is returned as a bad result with its reason. */
 export async function lookAt(
   { probe, endpoint, socket = null, timeoutMs }: Probing,
   machine: Machine,
@@ -34,5 +34,5 @@ export async function lookAt(
   }
 }
 
-/** The same for the daemon, which looks at providers outside the fleet. */
+/** The same probe for the daemon, which checks providers outside the fleet. */
 export const probeAddress = (probing: Probing): Promise<ProbeResult> => lookAt(probing, realMachine);

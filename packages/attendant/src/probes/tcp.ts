@@ -2,7 +2,7 @@ import type { Machine } from '@idunn/workload/attending';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
 import { type Address, connectTo } from './address.ts';
 
-/** A connection is accepted, and closed again in order. */
+/** Checks that a connection is accepted, then closes it gracefully. */
 export function probeTcp(at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const where = typeof at.socket === 'string' ? 'its socket' : `port ${at.port}`;
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-/** Lets so many through at once; the others wait in line, each of them once. */
+/** Limits how many tasks run at once. The others queue, each only once. */
 export class Turnstile {
   readonly #most: number;
   readonly #line: (() => void)[] = [];
@@ -19,7 +19,7 @@ export class Turnstile {
       return await work();
     } finally {
       const next = this.#line.shift();
-      // Whoever is next takes the place over, so that nobody slips in between.
+      // Hand the slot directly to the next waiter, so a new caller cannot jump the queue.
       if (next === undefined) this.#inside -= 1;
       else next();
     }

@@ -33,7 +33,7 @@ import { type AdoptOptions, look } from './look.ts';
 import { renderFinish, renderNotes, renderPreview, renderWayBack } from './render.ts';
 import { writeFiles } from './write-files.ts';
 
-/** `idunn adopt UNIT`: proposes files for a running unit, moves it to Idunn, takes that back, or finishes it. */
+/** `idunn adopt UNIT`: proposes files for a running unit, moves it to Idunn, reverts the move, or finishes it. */
 export async function adopt(
   environment: Environment,
   name: string,
@@ -89,7 +89,7 @@ const targetOf = ({ name }: UnitName): string =>
     .slice(0, 63)
     .replaceAll(/^-|-$/g, '') || 'app';
 
-/** A binding's file may have any name; only the daemon knows then. */
+/** A binding's file may have any name. In that case only the daemon knows the target. */
 async function isBound({ located, client }: Context, target: string): Promise<boolean> {
   if (await exists(join(located.directory, 'bindings', `${target}.toml`))) return true;
   const fleet = await client.fleet();
@@ -100,7 +100,7 @@ const notOpen = async ({ name }: UnitName): Ended => decline('adopt-not-open', `
 
 async function locked(context: Context, records: Adoptions, work: () => Ended): Ended {
   const first = await records.lock();
-  // The daemon takes it for a moment, to see whether a command lives.
+  // The daemon takes the lock briefly to check whether a command is running.
   const lock = first.kind === 'elsewhere' ? await pause(context).then(() => records.lock()) : first;
   if (lock.kind === 'held') return work().finally(() => lock.release());
   if (lock.kind === 'failed') throw new Error(lock.because);
@@ -133,7 +133,7 @@ async function begin(context: Context, records: Adoptions, seen: Look, target: s
   return (await confirm(context, adoption, preview, notes, options)) ?? carryOut(context, records, adoption, notes);
 }
 
-/** A command that was killed had its yes, so only a change of direction asks again. */
+/** A killed command was already confirmed, so only a change of direction asks again. */
 async function goOn(context: Context, records: Adoptions, open: Adoption, options: AdoptOptions): Ended {
   const { unit, databases, stamp } = open;
   const phase = takeUp(open.phase, options.back === true ? 'back' : options.finish === true ? 'finish' : 'on');
@@ -157,12 +157,15 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
   return (await confirm(context, open, said, notes, options)) ?? carryOut(context, records, adoption, notes);
 }
 
-/** What would fail the way back is found while the target still serves. An adoption is finished only while it does. */
+/**
+ * Finds anything that would fail a revert while the target still serves. An adoption can be finished only while the
+ * target serves.
+ */
 async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase): Promise<Answer<unknown> | null> {
   const { id, target, state, stores } = open;
   if (phase === 'finish') {
     const status = await statusOf(context, target);
-    // A target that a person has taken down can be removed only after this.
+    // A target that an operator has taken down can be removed only after the adoption is finished.
     const isGivenUp = status.ok && open.phase === 'adopted' && (status.value?.health ?? 'down') === 'down';
     if (!status.ok || status.value?.health === 'healthy' || isGivenUp) return status;
     const remedy = `Make it healthy first, or go back with ${commandOf(open.unit, context.located)} --back.`;
@@ -175,7 +178,7 @@ async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase)
   return context.client.adopt({ action: 'return', id, target, ...state, stores: [...stores], dryRun: true });
 }
 
-/** Says what will happen, and asks. Answers `null` to go on, and otherwise the exit code. */
+/** Prints what will happen and asks for confirmation. Returns `null` to continue, or else the exit code. */
 async function confirm(
   { environment, json }: Context,
   adoption: Adoption,

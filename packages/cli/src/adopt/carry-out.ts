@@ -29,7 +29,7 @@ export const answerOf = (adoption: Adoption, ending: Ending): AdoptionAnswer => 
   ...ending,
 });
 
-/** Runs an adoption from its phase on, and says how it ended. Answers the exit code. */
+/** Runs an adoption from its current phase and prints the outcome. Returns the exit code. */
 export async function carryOut(
   context: Context,
   records: Adoptions,
@@ -58,7 +58,7 @@ export async function carryOut(
       return steps.perform(step, one);
     },
   }).finally(forget);
-  // A person decides now, and may let the target serve meanwhile.
+  // Record without the retry command: the operator decides now, and may let the target serve meanwhile.
   if (stuck !== null) await records.record(adoption).catch(() => {});
   const stoppedAtMs = first.phase === 'return' ? begunMs : steps.stoppedAtMs;
   const downtimeMs = stoppedAtMs === null || steps.servedAtMs === null ? null : steps.servedAtMs - stoppedAtMs;

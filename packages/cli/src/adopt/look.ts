@@ -42,7 +42,7 @@ export async function look(
   let found: Pick<Look, 'directory' | 'owner' | 'facts'> | undefined;
   for (const directory of places) {
     const { uid, gid } = await stat(directory);
-    // A repository's settings can start programs, so Git runs as its owner.
+    // Git runs as the repository's owner, because a repository's settings can start programs.
     const as = environment.root && uid !== 0 ? { uid, gid } : undefined;
     const facts = await readFacts(directory, (name) => environment.variable(name), undefined, as);
     if (found === undefined || facts.ok) found = { directory, owner: { uid, gid }, facts };
@@ -53,7 +53,7 @@ export async function look(
   return answered({ service, data, named, ...found });
 }
 
-/** Its working directory, else that of a file in its command. */
+/** Where to look for the repository: the working directory, then the directories of files in the command. */
 const placesOf = ({ directory, argv }: Service): readonly string[] => [
   directory,
   ...argv.filter((word) => /^\/(?!usr\/|bin\/)/.test(word) && existsSync(word)).map((word) => dirname(word)),

@@ -36,7 +36,7 @@ export async function writeFiles(
   const { UID, User = '' } = properties;
   const users = isDynamic ? {} : { users: unit.user || UID === '0' || User === '' ? [] : [User] };
   const groups = setUp === null ? {} : { controlGroups: (await controlGroups(setUp.unit)).verdict === 'good' };
-  // The interpreter is the one that runs now, which may be on no path.
+  // Use the interpreter that is running now, which may not be on any PATH.
   const name = basename(executable).replace(/^(python3).*/, '$1');
   const programs = { ...read.value.programs, ...(isInterpreter(name) ? { [name]: executable } : {}) };
   const facts = { ...read.value, ...groups, programs };
@@ -66,7 +66,7 @@ export async function writeFiles(
   };
   const report = await writeProposal(environment, { ...proposed.value, doubts }, site, options.print === true);
   if (!report.ok) return report;
-  // Git refuses root in the repository of another user.
+  // Git refuses to run as root in another user's repository.
   const asOwner = (words: string): string =>
     isForeign && words.startsWith('git ') ? `sudo -u '#${owner.uid}' ${words}` : words;
   const next = [...report.value.next.slice(0, -2).map(asOwner), againWords(commandOf(unit), place.flag, options)];

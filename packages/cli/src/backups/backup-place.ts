@@ -2,7 +2,7 @@ import { access, constants, realpath, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Removal } from '@idunn/client';
 
-/** Why no backup can be written to a file or into a directory; `null` if nothing is seen against it. */
+/** Why a backup cannot be written to this file or directory. `null` if no obstacle is found. */
 export async function whyNoPlace(directory: string, to: string, { leaves }: Removal): Promise<string | null> {
   // A state on another machine is shown as MACHINE:PATH. `to` is then a path there, which only its agent can check.
   if (leaves.some(({ path }) => !path.startsWith('/'))) return null;

@@ -27,7 +27,7 @@ export async function backup(environment: Environment, target: string, options: 
   return show(context, client.verifyBackup(target, file), (value) => renderBackup('verified', value, style));
 }
 
-/** Takes a backup and prints it or the refusal. Answers the exit code. */
+/** Takes a backup and prints it or the refusal. Returns the exit code. */
 export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
   const { environment, client, style } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
@@ -36,7 +36,7 @@ export function takeBackup(context: Context, target: string, { to, reason }: Tak
   return show(context, taken, (value) => renderBackup('backed up', value, style));
 }
 
-/** Only on a terminal: a cron job would mail it. */
+/** Prints only on a terminal, because cron would mail the output. */
 function announce({ environment, json }: Context, text: string): void {
   if (!json && environment.err.terminal) environment.err.write(`${text}\n`);
 }

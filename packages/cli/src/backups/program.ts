@@ -6,7 +6,10 @@ import { noPreconditions } from '../program/preconditions.ts';
 
 const WHAT = 'a target; use --fleet instead for Idunn’s own records, keys and configuration';
 
-/** `--fleet` behind the command and no target, with or without a directory. Anything in between is a usage error. */
+/**
+ * True if `--fleet` follows the command, with or without a directory, and no target is given. Any mixture is a usage
+ * error.
+ */
 function isOfFleet(
   { argv }: Environment,
   command: Command,

@@ -12,7 +12,7 @@ import { signsOf } from '../render/style.ts';
 
 export type RestoreOptions = OperationOptions & ({ readonly from: string } | { readonly at: string });
 
-/** How long the restarted service is waited for by default, in seconds. */
+/** Default time to wait for the restarted service, in seconds. */
 const RETURN_SECONDS = 120;
 const LOOK_AGAIN_MS = 100;
 
@@ -30,7 +30,7 @@ export async function restore(environment: Environment, target: string, options:
   return code === EXIT.done ? awaitReturn(opened.value, target, options.timeout ?? RETURN_SECONDS) : code;
 }
 
-/** Has the daemon write the bucket's copy into a backup file. The service runs meanwhile. */
+/** Asks the daemon to write the bucket's copy into a backup file. The service keeps running meanwhile. */
 async function fetchMoment(
   { environment, client, json }: Context,
   service: string,
@@ -46,7 +46,7 @@ async function fetchMoment(
   return answered(file);
 }
 
-/** The restart is continuity's own transaction, so the status tells of it. */
+/** The restart is a separate continuity transaction, so this polls the status. */
 async function awaitReturn(
   { environment, client, json, style }: Context,
   target: string,
@@ -71,6 +71,6 @@ async function awaitReturn(
   return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why`);
 }
 
-/** The process that was stopped stays the admitted one until a restart has taken lease and route. */
+/** The stopped process stays admitted until a restart has taken the lease and the route. */
 const serves = ({ transaction, admitted }: TargetStatus): boolean =>
   transaction === null && admitted !== null && admitted.processes.length > 0;

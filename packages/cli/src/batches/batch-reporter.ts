@@ -16,9 +16,9 @@ import { batchHead, closingSentence, isWell, renderOrder, targetRow } from './re
 /** Shows one batch while it runs. */
 export interface BatchReporter {
   show(batch: BatchAnswer): void;
-  /** Answers whether the target's transaction has its outcome. */
+  /** Handles an event. Returns whether the target's transaction has its outcome. */
   told(target: string, followed: Followed): boolean;
-  /** Says the outcome of a target, unless its transaction has. */
+  /** Prints a target's outcome, unless its transaction already has. */
   ended(one: BatchTarget): void;
   lost(refusal: RefusalAnswer | null): void;
   end(): void;
@@ -27,7 +27,9 @@ export interface BatchReporter {
 const FRAME_MS = 100;
 const DEFAULT_ROWS = 24;
 
-/** Each transaction has the reporter of a single command: as it is for JSON, and else behind its target's name. */
+/**
+ * Each transaction uses the single-command reporter: unchanged for JSON, and otherwise prefixed with its target's name.
+ */
 export function batchReporter(kind: ReportKind, environment: Environment, first: BatchAnswer): BatchReporter {
   const { out } = environment;
   const style = styleOf(environment, out);
@@ -105,7 +107,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       for (const reporter of reporters.values()) reporter.end();
       if (isLive) {
         draw(Number.POSITIVE_INFINITY);
-        // What was skipped or cancelled has its whole reason in its line.
+        // A skipped or cancelled target already shows its whole reason in its row.
         for (const one of batch.targets.filter(({ outcome }) => !/^(?:null|skipped|cancelled)$/.test(`${outcome}`))) {
           const lines = closingLines(one, reporters.get(one.target)?.progress, kind, style);
           if (lines.length > 0) printLines(out, ['', ...lines]);
@@ -113,7 +115,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       }
       if (kind === 'json' || batch.state !== 'ended') return;
       const failedRequests = [...reporters.values()].reduce((sum, { progress }) => sum + failedIn(progress), 0);
-      // Its transaction knows only that it was cancelled.
+      // The transaction itself records only that it was cancelled.
       const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
       printLines(out, [
         ...why(late?.refusal ?? null, style),
@@ -137,7 +139,7 @@ function closingLines(one: BatchTarget, progress: TransactionProgress | undefine
 const why = (refusal: RefusalAnswer | null, style: Style): string[] =>
   refusal === null ? [] : renderRefusal(refusal, style);
 
-/** What a window of so many rows shows: what runs, then what failed, then what waits. */
+/** Chooses the targets that fit into `rows` rows: running ones first, then failed, then waiting. */
 function fitting(targets: readonly BatchTarget[], rows: number): readonly BatchTarget[] {
   if (targets.length <= rows) return targets;
   const rank = (one: BatchTarget): number => (one.state === 'running' ? 0 : isWell(one) ? 3 : one.outcome ? 1 : 2);

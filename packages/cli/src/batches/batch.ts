@@ -62,17 +62,17 @@ export async function batchCommand(
   return worstExit([...unpushed, await runBatch(context, { kind, title, targets }, options)]);
 }
 
-/** Submits the batch and follows it; a repeat of its operation id follows the first one. */
+/** Submits the batch and follows it. Repeating an operation id follows the original batch. */
 export async function runBatch(
   context: Context,
   { kind, title, targets }: Pick<BatchRequest, 'kind' | 'title' | 'targets'>,
   options: BatchOptions,
-  /** What a key that may deploy only one target is told. */
+  /** The refusal to show to a key that may deploy only one target. */
   alone?: RefusalAnswer,
 ): Promise<number> {
   const { environment, client, json, style, server } = context;
   const { operationId = environment.freshId('op'), reason, at: time } = options;
-  // A script that detaches is told each target's transaction, so none may wait for a free place.
+  // A script that detaches gets each target's transaction id, so no target may wait for a free slot.
   const isAtOnce = json && options.detach === true && time === undefined;
   const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
   const request: BatchRequest = {
@@ -103,7 +103,10 @@ export async function runBatch(
   return EXIT.done;
 }
 
-/** A fleet runs its own version until `idunn upgrade`, and must be deployed and ended meanwhile. */
+/**
+ * Fallback for a daemon without batches. A fleet runs its own version until `idunn upgrade`, and must be deployable and
+ * stoppable meanwhile.
+ */
 async function oneByOne(context: Context, batch: BatchRequest, options: FollowOptions): Promise<number> {
   const { kind, noCache } = batch;
   const exits: number[] = [];
@@ -126,7 +129,9 @@ const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
     ? { ...why, reason: 'the daemon is of a version without batches', remedy: 'Run idunn upgrade on its machine.' }
     : why;
 
-/** Node takes a TZ that it cannot read, such as CET-1CEST, for UTC. The daemon refuses it instead. */
+/**
+ * Node treats a TZ that it cannot parse, such as CET-1CEST, as UTC. Pass it on so that the daemon refuses it instead.
+ */
 function ownTimeZone(environment: Environment): string {
   const named = environment
     .variable('TZ')
@@ -137,7 +142,7 @@ function ownTimeZone(environment: Environment): string {
     : Intl.DateTimeFormat().resolvedOptions().timeZone || (named ?? 'UTC');
 }
 
-/** `idunn plan profile:NAME` and `idunn plan A B`: the order, and the commit of each. */
+/** `idunn plan profile:NAME` and `idunn plan A B`: shows the order and each target's commit. */
 export async function planBatch(
   environment: Environment,
   subjects: readonly string[],
@@ -158,7 +163,7 @@ export async function planBatch(
   return show(context, Promise.resolve(plan), (found) => renderBatchPlan(found, context.style));
 }
 
-/** `idunn status BATCH`, with `--watch` to its end, and `idunn cancel BATCH`. */
+/** `idunn status BATCH`, which `--watch` follows to its end, and `idunn cancel BATCH`. */
 export async function aboutBatch(
   environment: Environment,
   verb: 'show' | 'watch' | 'cancel',
@@ -191,7 +196,7 @@ async function withRefs(
   return asked;
 }
 
-/** Each target once, in the order in which the words name them. */
+/** Each target once, in the order of the arguments. */
 async function targetsOf(client: Client, subjects: readonly string[]): Promise<Answer<readonly string[]>> {
   const fleet = await client.fleet();
   if (!fleet.ok) return fleet;

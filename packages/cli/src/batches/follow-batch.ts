@@ -19,7 +19,7 @@ function exitOf({ outcome, transaction, refusal }: BatchTarget): number {
   return outcome === 'skipped' ? EXIT.refused : exitOfOutcome(outcome ?? 'waiting');
 }
 
-/** A target that waits for nobody is about to get its transaction. */
+/** True if a target that waits for no other target is about to get its transaction. */
 function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
   const open = targets.filter((one) => one.state !== 'ended');
   const free = open.filter(({ transaction, after }) => transaction === null && after.length === 0);
@@ -27,7 +27,10 @@ function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
   return state === 'running' && free.length > 0 && atWork.length < parallel;
 }
 
-/** Shows a batch until it ends, we are interrupted, or the time is up. Looking away never stops it. */
+/**
+ * Shows a batch until it ends, the user interrupts, or the timeout expires. The batch continues when the command stops
+ * following it.
+ */
 export async function followBatch(context: Context, first: BatchAnswer, options: FollowOptions): Promise<number> {
   const { environment, client, json, server } = context;
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
@@ -49,7 +52,7 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   try {
     await show(batch);
     while (batch.state !== 'ended' && !stop.signal.aborted) {
-      // A daemon that is back shall say so at once.
+      // After a lost connection, do not long-poll, so that a restarted daemon replies immediately.
       const waiting = endGiveUp === null && { after: batch.version };
       const next = await client.batch(batch.id, { ...waiting, signal: stop.signal });
       if (stop.signal.aborted) break;
@@ -90,14 +93,15 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   return worstExit(exits);
 }
 
-/** Follows the transaction of each target that has one. A target's outcome is told before its dependents begin. */
+/** Follows the transaction of each target that has one. A target's outcome is printed before its dependents begin. */
 function follower({ client }: Context, reporter: BatchReporter, signal: AbortSignal) {
   const following = new Map<string, Promise<void>>();
   const ended = new Set<string>();
   const follow = async (target: string, transaction: string): Promise<void> => {
     for await (const followed of client.events({ transaction, signal })) {
       if (followed.kind !== 'lost' && reporter.told(target, followed)) return;
-      // The daemon is gone, or the target was removed with its transactions. The batch has told the outcome.
+      // The daemon is gone, or the target was removed with its transactions. The batch has already reported the
+      // outcome.
       if (followed.kind === 'lost' && ended.has(target)) return;
     }
   };

@@ -66,7 +66,7 @@ export function batchHead(batch: BatchAnswer, nowMs: number, style: Style): stri
   return `${style.bold(title)}  ${style.dim(id)}  ${facts.join('; ')}`;
 }
 
-/** For whom a target that has no transaction waits. */
+/** What a target without a transaction is waiting for. */
 export function waitingText({ after, state, ref }: BatchTarget, batch: BatchAnswer): string {
   if (batch.state === 'scheduled') return [`at ${short(ref ?? '')}`, list('after', after)].filter(Boolean).join(', ');
   if (state === 'running') return batch.schedule === undefined ? 'being submitted' : 'for the commands in its queue';
@@ -83,7 +83,7 @@ interface RowMoment {
   readonly nowMs: number;
   readonly frame?: number;
   readonly progress?: TransactionProgress | undefined;
-  /** In a user's words, and not in those of phases and outcomes. */
+  /** Use plain user-facing words instead of phase and outcome names. */
   readonly inStages?: boolean;
 }
 
@@ -92,7 +92,7 @@ const PLAIN_OUTCOMES: Readonly<Record<string, string>> = { admitted: 'live', abo
 const outcomeWord = (outcome: string | null, inStages: boolean): string =>
   (inStages ? PLAIN_OUTCOMES[`${outcome}`] : undefined) ?? `${outcome}`;
 
-/** Sign and name, state, and what there is to say of it. */
+/** A target's row: its sign and name, its state, and details. */
 export function targetRow(
   one: BatchTarget,
   batch: BatchAnswer,
@@ -127,11 +127,11 @@ export function targetRow(
   const lasting = wait !== null && nowMs - Date.parse(wait.since) >= 1_000 ? `waiting on ${wait.what}` : '';
   const took = duration(Math.max(0, nowMs - (phases[0]?.atMs ?? nowMs))).padEnd(7);
   const detail = lasting === '' && step !== null ? style.dim(`${step.step}: ${step.text}`) : style.note(lasting);
-  // As wide as the longest phase, so that the columns stand still.
+  // Padded to the longest phase name, so that the columns do not shift.
   return row(spinner, (phases.at(-1)?.phase ?? 'queued').padEnd(19), `${took} ${detail.replaceAll(/\s/g, ' ')}`);
 }
 
-/** The stage at work, its time, and the most telling of its wait, its step and the deployment's last note. */
+/** The current stage, its time, and the most informative of its wait, its step and the deployment's last note. */
 function stageCells(progress: TransactionProgress | undefined, nowMs: number, style: Style): [string, string] {
   const stage = progress?.stageHistory.stages.at(-1);
   if (progress === undefined || stage === undefined) return [pad('queued', STAGE_WIDTH), ''];

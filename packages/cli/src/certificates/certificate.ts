@@ -47,13 +47,14 @@ export async function certificateRenew(
 }
 
 /**
- * After a deployment: waits until each of the target's names has a certificate of the fleet's authority, or its order
- * has failed. Answers the exit code. With `--json` it speaks on standard error: the outcome stays the last line.
+ * After a deployment, waits until each of the target's names has a certificate from the fleet's authority, or its order
+ * has failed. Returns the exit code. With `--json` it prints to standard error, so that the outcome stays the last
+ * line.
  */
 export async function awaitCertificates(context: Context, target: string, untilMs: number): Promise<number> {
   const { environment, client, json } = context;
   const listed = await client.certificates(target);
-  // A daemon of an earlier version has none.
+  // An older daemon has no certificate list.
   if (!listed.ok) return EXIT.done;
   const out = json ? environment.err : environment.out;
   const { directory, certificates } = listed.value;
@@ -79,7 +80,9 @@ export async function awaitCertificates(context: Context, target: string, untilM
   return exit;
 }
 
-/** What is wrong with a name's certificate. One of a former authority may be for trials, and trusted by nobody. */
+/**
+ * What is wrong with a name's certificate. One from a former authority may be a test certificate that no client trusts.
+ */
 function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directory: string | null): string | null {
   if (!valid) return 'has no valid certificate';
   const from = issued?.directory ?? null;
@@ -87,7 +90,7 @@ function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directo
   return isReplaced ? `still has the certificate of ${printable(from)}` : null;
 }
 
-/** The name once its order has ended, or as it stands at `untilMs`. */
+/** The name's status once its order has ended, or at `untilMs`. */
 async function afterOrder(
   { environment, client }: Context,
   first: CertificateAnswer,

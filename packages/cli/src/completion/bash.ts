@@ -67,7 +67,7 @@ function caseOf(pattern: string, { options, subcommands, choices, list }: Comman
   return `    ${pattern}) words="${words}"; options="${flags}"; list=${list ?? '""'} ;;`;
 }
 
-/** Options that take a word, which is no argument of the command; `--fleet` is looked at by itself. */
+/** Options that take a value, which must not count as a command argument. `--fleet` is handled separately. */
 function valueFlags(commands: readonly CommandWords[]): string[] {
   const all = commands.flatMap((command) => [command, ...command.nested]).flatMap(({ options }) => options);
   const flags = all.filter(({ takesValue }) => takesValue).flatMap(({ flag, short }) => [flag, short ?? flag]);

@@ -15,15 +15,15 @@ const SCRIPTS: Readonly<Record<'bash' | 'zsh' | 'fish', (words: readonly Command
   fish: fishScript,
 };
 
-/** `idunn completion SHELL`: made from the command tree itself, so that it never lags behind. */
+/** `idunn completion SHELL`: generated from the command tree, so that it is never out of date. */
 export function completion(environment: Environment, idunn: Command, shell: 'bash' | 'zsh' | 'fish'): number {
   environment.out.write(SCRIPTS[shell](wordsOf(idunn)));
   return EXIT.done;
 }
 
 /**
- * The targets by the names of their binding files, with `subjects` the profiles too; needs no daemon, and says nothing
- * when there is no fleet.
+ * Lists the targets by the names of their binding files, and with `subjects` also the profiles. Needs no daemon, and
+ * prints nothing if there is no fleet.
  */
 export async function listTargets(
   environment: Environment,

@@ -11,14 +11,14 @@ export interface CommandWords {
     readonly description: string;
     readonly takesValue: boolean;
   }[];
-  /** The hidden command that lists what the first argument may be; `null` when it is nothing of the fleet. */
+  /** The hidden command that lists the values of the first argument. `null` if that argument is not a fleet object. */
   readonly list: '__targets' | '__subjects' | null;
   readonly choices: readonly string[];
-  /** The same after each subcommand. */
+  /** The completions after each subcommand. */
   readonly nested: readonly CommandWords[];
 }
 
-/** Arguments that are something of the fleet, and what lists it. */
+/** Arguments that name fleet objects, and the command that lists them. */
 const LISTS: ReadonlyMap<string, CommandWords['list']> = new Map([
   ['target', '__targets'],
   ['subject', '__targets'],
@@ -26,7 +26,7 @@ const LISTS: ReadonlyMap<string, CommandWords['list']> = new Map([
   ['target-or-profile', '__subjects'],
 ]);
 
-/** The command tree as completion scripts need it; options of the whole program go with every command. */
+/** The command tree for completion scripts. Global options are included with every command. */
 export function wordsOf(idunn: Command): CommandWords[] {
   const common = optionsOf(idunn).filter(({ flag }) => flag !== '--help' && flag !== '--version');
   const visible = (command: Command): Command[] =>

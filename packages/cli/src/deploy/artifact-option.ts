@@ -1,6 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 
-/** One `--artifact`: a path of this machine, or what the daemon has or gets by itself (`url` is `null`: uploaded). */
+/**
+ * One `--artifact`: a local path, or a digest that the daemon already has or fetches itself. `url` is `null` for an
+ * uploaded one.
+ */
 export type ArtifactWord = { readonly id: string } & (
   | { readonly path: string }
   | { readonly sha256: `sha256:${string}`; readonly url: string | null }

@@ -7,7 +7,10 @@ import { printable } from '../render/print.ts';
 import { bytes } from '../render/words.ts';
 import type { ArtifactWord } from './artifact-option.ts';
 
-/** Names each `--artifact` by its digest. Files of this machine are uploaded for `target`; with `null` only read. */
+/**
+ * Identifies each `--artifact` by its digest. Local files are uploaded for `target`, or only read if `target` is
+ * `null`.
+ */
 export async function broughtArtifacts(
   context: Context,
   words: readonly ArtifactWord[],
@@ -39,7 +42,7 @@ async function digestOf({ content }: LocalArtifact): Promise<Answer<ArtifactRequ
   return answered(`sha256:${hash.digest('hex')}` as const);
 }
 
-/** The digest is taken on this side, so the deployment is of the bytes that were read here or of none. */
+/** The client computes the digest, so the deployment uses exactly the bytes that were read here, or fails. */
 async function send(
   { client, environment, json }: Context,
   target: string,

@@ -6,7 +6,7 @@ import { uncommitted, type WorkTree } from '../edge/uncommitted.ts';
 import { printable } from '../render/print.ts';
 import { someFiles } from '../render/words.ts';
 
-/** Only commits are built: a change that is not committed is easily missed. */
+/** Warns about uncommitted changes. Only commits are built, so such changes are easy to miss. */
 export async function leftOut(context: Context, targets: readonly string[]): Promise<string> {
   if (context.json || targets.length === 0) return '';
   const trees = [...(await origins(context, targets)), ...(await ownTree(context, targets))];
@@ -19,14 +19,17 @@ export async function leftOut(context: Context, targets: readonly string[]): Pro
     : `Not committed, so no part of this build: ${printable(someFiles([...new Set(files)]))}.\n`;
 }
 
-/** Root runs no Git in a directory that only a binding names. */
+/** As root, never run Git in a directory that only a binding names. */
 async function origins({ located, environment, server, isTenant }: Context, targets: readonly string[]) {
   if (environment.root || server !== undefined || isTenant) return [];
   const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));
   return sources.filter((source) => source !== null);
 }
 
-/** The repository in which a person types the command, wherever its origin is. For root, Git runs as its owner. */
+/**
+ * The repository in which the user runs the command, regardless of its origin. For root, Git runs as the repository's
+ * owner.
+ */
 async function ownTree({ environment }: Context, targets: readonly string[]): Promise<WorkTree[]> {
   const here = environment.err.terminal ? await recipesHere(environment.directory) : null;
   if (here?.targets.some((target) => targets.includes(target)) !== true) return [];

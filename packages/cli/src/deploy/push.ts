@@ -8,11 +8,13 @@ import { bytes, short, someFiles } from '../render/words.ts';
 export interface PushOptions {
   readonly from: string;
   readonly ref?: string;
-  /** For a plan: a plain `up` does not turn to the commit. */
+  /** Set for a plan, so that a later plain `up` does not deploy the pushed commit. */
   readonly preview?: boolean;
 }
 
-/** `--from DIRECTORY`: sends the daemon what it lacks of a commit of a clone, and answers the commit's id. */
+/**
+ * `--from DIRECTORY`: sends the daemon the objects that it lacks for a commit of a clone, and returns the commit's id.
+ */
 export async function push(
   { environment, client, json }: Pick<Context, 'environment' | 'client' | 'json'>,
   target: string,

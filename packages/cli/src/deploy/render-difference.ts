@@ -22,7 +22,7 @@ export function renderDifference({ difference }: AnyPlanAnswer, style: Style): s
 
 function changeOf({ setting, before, after }: Change, style: Style): string {
   const shown = (value: string): string => {
-    // A variable's value is shown whole and quoted: a space or a digit at its end may be the change.
+    // Show a variable's value in full and quoted, because the change may be a trailing space or digit.
     if (setting.startsWith('environment.')) return printable(JSON.stringify(value));
     return printable(/^(?:sha256:)?[0-9a-f]{40,64}$/.test(value) ? short(value) : value);
   };

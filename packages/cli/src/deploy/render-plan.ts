@@ -7,10 +7,10 @@ import { bytes, duration, plural, short } from '../render/words.ts';
 import { policyRows } from '../rollouts/render.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
 
-/** The origin of a commit that `--from` brought. */
+/** The origin of a commit that was pushed with `--from`. */
 export const PUSHED = 'idunn:pushed';
 
-/** The plan for a person: what would run, on which grants, and how it would be moved. */
+/** The human-readable plan: what would run, with which grants, and how it would be rolled out. */
 export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   const { source } = plan;
   const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
@@ -103,7 +103,7 @@ function siteRows(plan: StaticPlanAnswer): [string, string][] {
 const HOUR_MS = 3_600_000;
 const longTime = (ms: number): string => (ms % HOUR_MS === 0 ? `${ms / HOUR_MS} h` : duration(ms));
 
-/** Who brought each artifact of a target that is never built here. */
+/** Who supplied each artifact of a prebuilt target. */
 export function prebuiltRows(
   { prebuilt, artifacts, source }: AnyPlanAnswer,
   shown: (digest: string) => string,
@@ -132,7 +132,7 @@ type Interpreter = Extract<PlanAnswer['launch']['program'], { kind: 'interpreter
 const interpreterOf = (program: Interpreter): string =>
   program.origin === 'host' ? `${program.path} (host)` : 'the sealed interpreter';
 
-/** How the program meets its lease, which says what a deployment costs. */
+/** How the program uses its lease. This determines what a deployment costs. */
 export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'embedded: it compares its lease with every write';
   return state === null
@@ -169,7 +169,7 @@ function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
   return `${id}: ${programOf(job)}${words}; ${when}`;
 }
 
-/** By the clocks of the schedule's zone, and with the weekday: that is how the user wrote it. */
+/** Shown in the schedule's time zone and with the weekday, because the user wrote the schedule that way. */
 export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [string, string][] =>
   upcoming.map(({ job, cron, timeZone, times }) => {
     const local = times.map((time) => {
@@ -196,7 +196,7 @@ function transitionRows({ transition }: PlanAnswer): [string, string][] {
   return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
 }
 
-/** What this deployment would do to the state as it is now. */
+/** What this deployment would do to the current state. */
 export function stateChangeRows(plan: Pick<PlanAnswer, 'stateChange' | 'transition'>): [string, string][] {
   const { stateChange, transition } = plan;
   if (stateChange === undefined) return [];
@@ -224,7 +224,7 @@ export function programOf({ program, becomes }: Pick<PlanAnswer['launch'], 'prog
 
 type Word = PlanAnswer['launch']['args'][number];
 
-/** A word as a person writes it, its slots in braces. */
+/** An argument as a user would write it, with its slots in braces. */
 export function wordOf(word: Word): string {
   if ('parts' in word) return word.parts.map(wordOf).join('');
   return 'literal' in word ? word.literal : `{${word.slot}}`;
@@ -242,7 +242,7 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
   return `${[interpreterOf(program), ...own].join(' ')} runs ${packaged(program.entry)}`;
 }
 
-/** An artifact that is one file has no paths. */
+/** A single-file artifact has no paths. */
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 

@@ -7,7 +7,7 @@ export interface OperationOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
 }
 
-/** `idunn restart TARGET`: what is admitted, as a new activation of the same sealed release. */
+/** `idunn restart TARGET`: starts a new activation of the admitted sealed release. */
 export async function restart(environment: Environment, target: string, options: OperationOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -15,7 +15,9 @@ export async function restart(environment: Environment, target: string, options:
   return run(opened.value, { kind: 'restart', operationId, target }, options);
 }
 
-/** `idunn cancel TRANSACTION` and `idunn expire TRANSACTION`: follows what it ends to its outcome. */
+/**
+ * `idunn cancel TRANSACTION` and `idunn expire TRANSACTION`: withdraws the transaction and follows it to its outcome.
+ */
 export async function withdraw(
   environment: Environment,
   kind: 'cancel' | 'expire',

@@ -5,14 +5,14 @@ import type { FollowOptions } from '../follow/follow.ts';
 import { run } from '../follow/submit.ts';
 
 export interface TakeoverOptions extends CommonOptions, FollowOptions {
-  /** Who is set aside: an owner as `fleet/target`, or an activation. */
+  /** What to set aside: an owner as `fleet/target`, or an activation. */
   readonly confirm?: string;
   readonly operationId?: string;
 }
 
 /**
- * `idunn takeover TARGET`: sets aside who stands in its way, after the name was typed out: the owner that claims its
- * state, or the activation that holds its lease, or runs, and that no record knows.
+ * `idunn takeover TARGET`: sets aside whatever blocks the target, after the user types its name. That is either another
+ * owner that claims the state, or an unrecorded activation that runs or holds the lease.
  */
 export async function takeover(environment: Environment, target: string, options: TakeoverOptions): Promise<number> {
   const opened = await openContext(environment, options);

@@ -20,7 +20,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly artifact?: readonly ArtifactWord[];
 }
 
-/** `idunn up TARGET`. With `--from` it names the commit that was pushed: another push meanwhile changes nothing. */
+/** `idunn up TARGET`. With `--from` it names the pushed commit, so that a concurrent push changes nothing. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -41,7 +41,7 @@ export async function up(environment: Environment, target: string, options: UpOp
     ...(options.newState && { newState: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
-  // A batch carries no allowance and no new state, so the providers are deployed first.
+  // A batch cannot carry `--allow-breaking` or `--new-state`, so the providers must be deployed beforehand.
   if (options.allowBreaking !== undefined || options.newState) return run(context, request, options);
   const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('../batches/batch.ts');

@@ -3,14 +3,14 @@ import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** A route on all addresses has no host of its own: the person reaches it as they reach its machine. */
+/** A route on all addresses has no host name of its own. Use the host by which the user reaches its machine. */
 export const reachable = (url: string, { server }: Pick<Context, 'server'>): string =>
   url.replace(/(?<=:\/\/)(?:0\.0\.0\.0|\[::\])(?=[:/]|$)/, () => {
     const host = server?.hostName ?? 'localhost';
     return host.includes(':') ? `[${host}]` : host;
   });
 
-/** The last lines of a deployment. A key that may only deploy is told no status, and so no URL. */
+/** Prints the URLs that end a deployment's output. A deploy-only key cannot read the status, so it gets no URL. */
 export async function printUrls(context: Context, targets: readonly string[], isNamed = false): Promise<void> {
   const { client, environment, style } = context;
   if (targets.length === 0) return;

@@ -13,7 +13,9 @@ import { renderDoctor } from './render.ts';
 import { setupChecks } from './setup.ts';
 import { stepPrograms } from './step-programs.ts';
 
-/** `idunn doctor`: looks, changes nothing, and fails when something is bad. A daemon adds what only it can see. */
+/**
+ * `idunn doctor`: runs read-only checks and fails if any is bad. A running daemon adds the checks that only it can do.
+ */
 export async function doctor(environment: Environment, options: CommonOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

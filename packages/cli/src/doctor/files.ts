@@ -38,7 +38,7 @@ export async function linger({ runtime }: FleetDirectories, user: { name: string
 
 const GIB_BYTES = 1024 ** 3;
 const MIB_BYTES = 1024 ** 2;
-/** What is little room: releases and records grow; a log, and the files of a launch, need little. */
+/** The low-space thresholds. Releases and records grow, while logs and the files of a launch need little. */
 const LOW_BYTES = { state: GIB_BYTES, releases: GIB_BYTES, logs: 64 * MIB_BYTES, runtime: 4 * MIB_BYTES } as const;
 
 export async function diskSpace(name: keyof typeof LOW_BYTES, directory: string): Promise<DoctorCheck> {
@@ -66,7 +66,7 @@ async function nearestExisting(directory: string): Promise<string> {
   }
 }
 
-/** Every private key is a file that only its owner reads. */
+/** Checks that every private key file is readable only by its owner. */
 export async function keyPermissions({ state }: FleetDirectories): Promise<DoctorCheck> {
   const directory = join(state, 'keys');
   try {

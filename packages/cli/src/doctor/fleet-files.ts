@@ -2,7 +2,7 @@ import type { Answer, DoctorCheck, FleetAnswer } from '@idunn/client';
 import { plural } from '../render/words.ts';
 import { bad, good } from './check.ts';
 
-/** Whether `fleet.toml`, the bindings and the policies can be used as they stand now. */
+/** Checks that `fleet.toml`, the bindings and the policies are currently valid. */
 export function fleetFiles(answer: Answer<FleetAnswer>): DoctorCheck {
   if (!answer.ok) return bad('fleet files', answer.refusal.reason, answer.refusal.remedy);
   const { directory, faults, targets } = answer.value;

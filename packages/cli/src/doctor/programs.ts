@@ -15,8 +15,8 @@ export const nodeVersion = (version: string): DoctorCheck =>
     : bad('node', `version ${version} is too old`, 'Install Node 24 or newer.');
 
 /**
- * Node needs libatomic. This command runs, so it is there; but apt removes a package that came with another, such as
- * gcc, after that one. `states`: apt's file of such packages.
+ * Node needs libatomic. It is installed, since this command runs. But if it was installed as a dependency of a package
+ * such as gcc, apt removes it with that package. `states`: apt's list of automatically installed packages.
  */
 export async function libatomic(states = '/var/lib/apt/extended_states'): Promise<readonly DoctorCheck[]> {
   const text = await readFile(states, 'utf8').catch(() => '');
@@ -34,7 +34,7 @@ export async function git(): Promise<DoctorCheck> {
   }
 }
 
-/** Where a control group can be made, the end of a whole process tree can be proven (`tree-empty`). */
+/** If Idunn can create a control group, it can prove that a whole process tree has exited (`tree-empty`). */
 export async function controlGroups(unit: Unit | null = null): Promise<DoctorCheck> {
   try {
     const own = /^0::(.*)$/m.exec(await readFile('/proc/self/cgroup', 'utf8'))?.[1];

@@ -15,7 +15,7 @@ import { bad, good, note, unknown } from './check.ts';
 
 const SETUP = 'Run idunn setup.';
 
-/** Whether the fleet comes back after a reboot. */
+/** Checks whether the fleet starts again after a reboot. */
 export async function setupChecks({ environment, located }: Context): Promise<readonly DoctorCheck[]> {
   if ((await installedUnit(environment, located.directory)) === null) {
     if ((await installedUnit({ ...environment, root: true }, located.directory)) !== null) {

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { type BoundInterpreter, boundInterpreters, type DoctorCheck } from '@idunn/client';
 import { note } from './check.ts';
 
-/** Targets whose steps run under another Node or Python than the program: what is built so may not start. */
+/** Finds targets whose steps run under a different Node or Python than the program. Such a build may not start. */
 export async function stepPrograms(fleet: string, targets: readonly string[]): Promise<readonly DoctorCheck[]> {
   const checks = targets.map(async (target) => {
     const bound = await boundInterpreters(fleet, target);

@@ -2,7 +2,9 @@ import type { CommandRequest, OutcomeEvent, TargetStatus } from '@idunn/client';
 import { type Style, signsOf } from '../render/style.ts';
 import { duration, plural, short } from '../render/words.ts';
 
-/** Of `idunn scale`, and of a command that stopped between two replicas; `null` where the usual sentence fits. */
+/**
+ * The headline of `idunn scale`, and of a command that stopped between two replicas. `null` if the usual sentence fits.
+ */
 export function replicasHeadline(
   { outcome, target, durationMs, refusal }: OutcomeEvent,
   style: Style,
@@ -17,7 +19,7 @@ export function replicasHeadline(
   return outcome === 'done' ? `${start} is scaled after ${took}.` : `${start} has these replicas already.`;
 }
 
-/** How many serve, and what each one runs. */
+/** How many replicas serve, and what each one runs. */
 export function replicaLines({ replicas, admitted: first }: TargetStatus, style: Style): string[] {
   if (replicas === undefined || first === null) return [];
   const { wanted, bound, each } = replicas;

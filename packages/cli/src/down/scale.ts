@@ -3,7 +3,7 @@ import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
 import { run } from '../follow/submit.ts';
 
-/** `idunn scale TARGET N`: runs what is admitted as N replicas. */
+/** `idunn scale TARGET N`: runs the admitted release as N replicas. */
 export async function scale(
   environment: Environment,
   target: string,

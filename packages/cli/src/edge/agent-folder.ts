@@ -7,7 +7,7 @@ import { exists } from '@idunn/install/system';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 
-/** What an owner may have put there before the first write, and what a write that was cut off has left. */
+/** Files that the owner may have put there before the first write, or that an interrupted write left. */
 const EXPECTED = /^(?:agent\.toml|native|builds)$/;
 
 export interface WrittenAgentFolder {
@@ -17,8 +17,8 @@ export interface WrittenAgentFolder {
 }
 
 /**
- * A new build goes beside the earlier ones, so that a running agent keeps every file that it uses. There is no
- * agent.toml, so that a copy of the folder cannot overwrite the owner's.
+ * Writes a new build next to the earlier ones, so that a running agent keeps every file that it uses. Writes no
+ * agent.toml, so that copying the folder cannot overwrite the owner's.
  */
 export async function writeAgentFolder(folder: string): Promise<Outcome<WrittenAgentFolder>> {
   const isUpdate = await exists(join(folder, 'builds'));
@@ -41,7 +41,7 @@ export async function writeAgentFolder(folder: string): Promise<Outcome<WrittenA
   return ok({ version, build, isUpdate });
 }
 
-/** Whole or not at all. A file that is already right keeps its time, by which the attendant's build is named. */
+/** Writes atomically. An unchanged file keeps its modification time, which identifies the attendant's build. */
 async function place(path: string, bytes: Buffer): Promise<void> {
   if ((await exists(path)) && bytes.equals(await readFile(path))) return;
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
@@ -49,7 +49,7 @@ async function place(path: string, bytes: Buffer): Promise<void> {
   await rename(`${path}.next`, path);
 }
 
-/** A clone has no bundles until they are asked for. */
+/** In a clone, the bundles are built on demand. */
 async function bundles(): Promise<string> {
   const { kind, root } = ownInstallation();
   if (kind !== 'clone') return kind === 'package' ? join(root, 'dist') : root;

@@ -12,14 +12,14 @@ export interface LocalArtifact {
   readonly content: () => AsyncIterable<Buffer>;
 }
 
-/** A file as it is, or a directory as a tar archive. Throws if nothing is there. */
+/** Returns a file as it is, or a directory as a tar archive. Throws if the path does not exist. */
 export async function artifactFile(path: string): Promise<LocalArtifact> {
   const found = await stat(path);
   if (found.isDirectory()) return { bytes: null, content: () => packed(path) };
   return { bytes: found.isFile() ? found.size : null, content: () => createReadStream(path) };
 }
 
-/** Without times, owners and the order of the disk, so that the same files have the same digest. */
+/** Omits times, owners and directory order, so that the same files always have the same digest. */
 function packed(directory: string): AsyncIterable<Buffer> {
   const tar = pack();
   add(tar, directory, '.').then(

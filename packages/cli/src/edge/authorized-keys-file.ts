@@ -3,11 +3,11 @@ import { dirname } from 'node:path';
 import { exists } from '@idunn/install/system';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 
-/** A file that is not there lists no key. */
+/** A missing file counts as empty. */
 export const readAuthorizedKeys = async (file: string): Promise<string> =>
   (await exists(file)) ? readFile(file, 'utf8') : '';
 
-/** Replaces the file whole, since it holds the operator's own login too. Answers its new text. */
+/** Replaces the file atomically, because it also holds the operator's own login key. Returns its new text. */
 export async function changeAuthorizedKeys(
   path: string,
   uid: number,
@@ -18,7 +18,7 @@ export async function changeAuthorizedKeys(
   const after = change(before);
   if (!after.ok || after.value === before) return after;
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  // The new file would be ours alone, and sshd reads it as its user.
+  // The new file would be private to this user, but sshd reads it as the file's owner.
   if ((await stat((await exists(file)) ? file : dirname(file))).uid !== uid) {
     const remedy = 'Run the command as that user, or add --print and edit the file yourself.';
     return refused(refusal('files-unusable', `${file} belongs to another user.`, { remedy }));
@@ -27,7 +27,7 @@ export async function changeAuthorizedKeys(
   return written.kind === 'durable' ? ok(after.value) : refused(refusal('files-unusable', written.because));
 }
 
-/** The words that start this command without a PATH. Those of an installed package stay the same over upgrades. */
+/** The argv that starts this command without a PATH. For an installed package it stays the same across upgrades. */
 export async function ownProgram(): Promise<readonly string[]> {
   const script = await realpath(process.argv[1] ?? '');
   const installed = script.replace(/\/dist\/idunn\.js$/, '/bin/idunn');

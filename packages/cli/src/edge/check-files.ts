@@ -16,7 +16,7 @@ export interface CheckAnswer {
   readonly lacksAuthority?: boolean;
 }
 
-/** Has the daemon's own parsers check files, in a program of their own: the command never imports them. */
+/** Checks files with the daemon's own parsers, in a separate process, so that the CLI never imports them. */
 export async function checkFiles(request: CheckRequest): Promise<CheckAnswer> {
   const program = fileURLToPath(import.meta.resolve('@idunn/daemon/check-files'));
   const child = spawn(process.execPath, [...process.execArgv, program], { stdio: ['pipe', 'pipe', 'inherit'] });

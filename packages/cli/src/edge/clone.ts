@@ -4,21 +4,24 @@ import { text } from 'node:stream/consumers';
 import { type Answer, answered, declined } from '@idunn/client';
 
 const OUTPUT_BYTES = 64 * 1024 * 1024;
-/** Two letters and a space stand before each file. */
+/** Each file name is preceded by two status letters and a space. */
 const STATUS_LETTERS = 3;
 
 /** One commit of the user's own clone, which is read by the user's own Git. */
 export interface Clone {
   readonly commit: string;
-  /** Tracked files that differ from it, and those neither tracked nor ignored; none unless it is checked out. */
+  /**
+   * Tracked files that differ from the commit, and files that are neither tracked nor ignored. Both are empty unless
+   * the commit is checked out.
+   */
   readonly changed: readonly string[];
   readonly untracked: readonly string[];
-  /** A pack with the commit and its history, without what comes with the `known` commits. It throws if Git fails. */
+  /** A pack with the commit and its history, excluding what the `known` commits contain. Throws if Git fails. */
   pack(known: readonly string[]): AsyncIterable<Buffer>;
 }
 
 export async function openClone(directory: string, ref: string): Promise<Answer<Clone>> {
-  // A replacement would make the pack differ from what the commit's id says.
+  // A replace ref would make the pack differ from the commit's id.
   const own = ['--no-optional-locks', '--no-replace-objects', '-c', 'core.fsmonitor=', '-C', directory];
   const git = (words: readonly string[], input = ''): Promise<{ out: string; failure: string | null }> =>
     new Promise((resolve) => {
@@ -57,7 +60,7 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
     entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));
 
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
-    // Git refuses to leave out what it does not know itself.
+    // Git refuses to exclude commits that it does not have.
     const found = await git(
       ['rev-list', '--no-walk', '--ignore-missing', '--stdin'],
       known.map((id) => `${id}\n`).join(''),
@@ -73,7 +76,7 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
       '--stdout',
     ]);
     const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
-    // Whoever stops reading early does not wait for it.
+    // A consumer that stops reading early never awaits this promise.
     ended.catch(() => undefined);
     child.stdin.on('error', () => undefined).end([commit, ...shared.map((id) => `^${id}`), ''].join('\n'));
     try {

@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 
 const THEN = 'then run this command again.';
 
-/** What to do instead of starting the fleet's missing daemon; `null` if nothing speaks against that. */
+/** What to do instead of starting the fleet's missing daemon. `null` if it is safe to start. */
 export async function whyNotStarted(context: Context): Promise<string | null> {
   const { environment, located, directories } = context;
   const versions = await versionsOf(context);
@@ -32,14 +32,14 @@ export async function whyNotStarted(context: Context): Promise<string | null> {
   return `systemd runs this daemon. ${log} shows why it ended. Run ${start}, ${THEN}`;
 }
 
-/** Asks the kernel. To try the lock would make its rightful taker fail in that moment. */
+/** Asks the kernel, because trying the lock could make its real owner fail to take it at that moment. */
 async function isLocked(file: string): Promise<boolean> {
   const found = await stat(file, { bigint: true }).catch(() => null);
-  // Btrfs and overlays name another device there than in the file's status, so only the inode is compared.
+  // On Btrfs and overlays, /proc/locks names a different device than stat does, so compare only the inode.
   return found !== null && (await readFile('/proc/locks', 'utf8').catch(() => '')).includes(`:${found.ino} `);
 }
 
-/** From its first moment a restore has a directory in the fleet's, named after its process. */
+/** From its start, a restore has a scratch directory inside the fleet's directory, named after its pid. */
 async function hasScratch(fleet: string): Promise<boolean> {
   for (const name of await readdir(fleet)) {
     const pid = /^\.idunn-scratch-(\d+)$/.exec(name)?.[1];

@@ -5,7 +5,7 @@ import type { InstallEnvironment } from '@idunn/install/system';
 import { ownUser } from '@idunn/kernel';
 import type { HiddenPrompt } from './secret-input.ts';
 
-/** Where text goes, and what that place can show. */
+/** An output stream, and what it can display. */
 export interface TextOutput {
   write(text: string): void;
   readonly terminal: boolean;
@@ -13,21 +13,24 @@ export interface TextOutput {
   readonly rows?: number | undefined;
 }
 
-/** Everything that the command touches besides files and the daemon. Tests bring their own. */
+/** Everything that the command touches besides files and the daemon. Tests supply their own. */
 export interface Environment extends InstallEnvironment {
-  /** The words after the program's name. */
+  /** The arguments after the program's name. */
   readonly argv: readonly string[];
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
   readonly out: TextOutput;
   readonly err: TextOutput;
-  /** Calls `fire` again and again until the returned function is called. */
+  /** Calls `fire` repeatedly until the returned function is called. */
   every(intervalMs: number, fire: () => void): () => void;
-  /** Ends the program as an interrupt does that nobody listens to. */
+  /** Exits as if from an unhandled interrupt. */
   endInterrupted(): void;
-  /** Asks a person; `null` when there is nobody to ask. */
+  /** Prompts the user. Returns `null` if there is no terminal. */
   ask(question: string): Promise<string | null>;
-  /** Standard input, up to just past the limit; a terminal is asked without echo. `null`: the person gave up. */
+  /**
+   * Reads standard input up to just past the limit. On a terminal, prompts without echo. Returns `null` if the user
+   * cancels.
+   */
   secretInput?(prompt: HiddenPrompt, limitBytes: number): Promise<Buffer | null>;
 }
 
@@ -39,7 +42,7 @@ export const sinkOf = (
     return stream.isTTY;
   },
   get columns() {
-    // A terminal that CI makes, by ssh -tt or docker run -t, has no columns.
+    // A terminal created in CI, by ssh -tt or docker run -t, has no columns.
     return stream.columns || 120;
   },
   get rows() {
@@ -47,9 +50,9 @@ export const sinkOf = (
   },
 });
 
-/** The process that we really are. */
+/** The environment of the real process. */
 export function processEnvironment(): Environment {
-  // A reader that went away (`idunn history | head`) ends the command without a stack trace.
+  // If the reader closes the pipe (`idunn history | head`), exit without a stack trace.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(0);
     throw error;
@@ -91,7 +94,7 @@ export function processEnvironment(): Environment {
       try {
         return await reader.question(question);
       } catch (error) {
-        // Ctrl-C at the question is an answer too: none.
+        // Ctrl-C at the prompt means no answer.
         if (error instanceof Error && error.name === 'AbortError') return null;
         throw error;
       } finally {

@@ -9,8 +9,8 @@ import { removeTree } from '@idunn/kernel/ownership';
 const git = async (...words: readonly string[]): Promise<string> => (await promisify(execFile)('git', words)).stdout;
 
 /**
- * Makes a local origin that is missing. Each target that it serves has a bundle with one ref, as that target fetched
- * it last. The repository gets its name once it is whole.
+ * Creates a missing local origin. Each target that uses it has a bundle with one ref, as that target last fetched it.
+ * The repository is renamed into place once it is complete.
  */
 export async function repositoryFromBundles(
   path: string,

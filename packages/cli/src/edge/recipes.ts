@@ -14,13 +14,14 @@ export interface RecipesHere {
   /** The top of the Git work tree. */
   readonly repository: string;
   readonly targets: readonly string[];
-  /** Where and why a recipe names no target. */
+  /** For each recipe that names no target, its location and the reason. */
   readonly unreadable: readonly string[];
 }
 
 /**
- * The recipes that a person in this directory means: the nearest one here or above, else those below, else all of the
- * repository. `null` outside a Git work tree. It runs no Git, so it is safe as root in another user's repository.
+ * The recipes that a user in this directory means: the nearest one here or above, else those below, else all in the
+ * repository. Returns `null` outside a Git work tree. It does not run Git, so it is safe as root in another user's
+ * repository.
  */
 export async function recipesHere(directory: string): Promise<RecipesHere | null> {
   const upwards = [directory];
@@ -48,7 +49,7 @@ async function below(top: string): Promise<string[]> {
   const queue = [{ directory: top, depth: 0 }];
   for (const { directory, depth } of queue) {
     const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
-    // A repository inside this one is somebody else's.
+    // A nested repository is a separate project.
     if (depth > 0 && entries.some(({ name }) => name === '.git')) continue;
     if (entries.some(({ name }) => name === dirname(RECIPES))) files.push(...(await filesIn(directory)));
     for (const entry of depth < DEPTH_LIMIT ? entries : []) {

@@ -18,13 +18,14 @@ export interface FleetRelocation {
 }
 
 /**
- * Renames a fleet's directory to a trusted place. Programs that run keep their open files, and find the others through
- * a link at the old path. Each step looks first whether it is done (I6). Nothing in the fleet is run.
+ * Renames a fleet's directory to a trusted location. Running programs keep their open files, and find the others
+ * through a link at the old path. Each step first checks whether it is already done (I6). Nothing in the fleet is
+ * executed.
  */
 export async function relocateFleet(from: string, to: string): Promise<Answer<FleetRelocation>> {
   const isSafe = await checkFleetTrusted(to);
   if (!isSafe.ok) return isSafe;
-  // Another user may swap the directories above the fleet at any moment, so all steps use the one that is held here.
+  // Another user may swap the directories above the fleet at any moment, so all steps use the directory pinned here.
   await using above = await pin(await realpath(dirname(from)).catch(() => dirname(from)));
   if (above === null) return noFleetIn(from);
   const old = join(above.path, basename(from));
@@ -38,12 +39,12 @@ export async function relocateFleet(from: string, to: string): Promise<Answer<Fl
   if (!(await exists(join(to, FLEET_FILE)))) return noFleetIn(from);
   // The operator has moved it to another file system.
   if (isThere === null) {
-    // Otherwise a user's link could choose where root makes one.
+    // Otherwise another user's link could control where root creates the new link.
     if ((await readlink(above.path)) !== dirname(from)) return noFleetIn(from);
     await symlink(to, old);
   }
   for (const directory of [above.path, dirname(to)]) await syncToDisk(directory);
-  // Only here can no other user change what is checked.
+  // Check again here, where no other user can change the files during the check.
   const trusted = await checkFleetTrusted(to);
   if (!trusted.ok) {
     const remedy = `${trusted.refusal.remedy} The fleet is now in ${to}; afterwards run the same relocate again.`;
@@ -67,7 +68,7 @@ async function move(old: string, from: string, to: string): Promise<Answer<'move
   if (status.uid !== process.geteuid?.()) {
     return decline('fleet-untrusted', `${from} belongs to another user.`, { remedy: 'Run Idunn as that user.' });
   }
-  // Otherwise a user's link could lead this command to another fleet of root.
+  // Otherwise another user's link could lead this command to a different fleet of root's.
   if ((await new PathTrust().check(await realpath(old))) === null) {
     return stays('no other user controls its real path', 'Name that path with --fleet; the fleet needs no move.');
   }
@@ -77,7 +78,7 @@ async function move(old: string, from: string, to: string): Promise<Answer<'move
   if (Buffer.byteLength(join(to, 'run')) > LONGEST_RUNTIME_BYTES && (await exists(join(old, 'run')))) {
     return stays(`${to} is too long for the paths of its sockets`, 'Name a shorter directory.');
   }
-  // The link takes the directory's place in one step, or a running daemon would make its directories anew in between.
+  // The link replaces the directory atomically. Otherwise a running daemon would recreate its directories in between.
   if ((await readlink(to).catch(() => null)) !== to) {
     if (await exists(to)) return stays(`${to} exists`, 'Name a directory that does not exist yet.');
     if (!(await exists(dirname(to)))) return stays(`${dirname(to)} does not exist`, 'Make it first.');
@@ -91,13 +92,15 @@ async function move(old: string, from: string, to: string): Promise<Answer<'move
   );
 }
 
-/** `init` wrote each state root as an absolute path into the fleet. Answers the files that it changed. */
+/**
+ * `init` wrote each state root as an absolute path into the fleet, so this rewrites them. Returns the changed files.
+ */
 async function rewritePaths(from: string, to: string): Promise<Answer<readonly string[]>> {
   const opening = (directory: string): string => JSON.stringify(`${directory}/`).slice(0, -1);
   const bindings = (await readdir(join(to, 'bindings')).catch(() => [])).filter((name) => name.endsWith('.toml'));
   const [changed, left]: [string[], string[]] = [[], []];
   for (const file of [join(to, FLEET_FILE), ...bindings.map((name) => join(to, 'bindings', name))]) {
-    // A copy would pass for trusted, although another user may have written the original.
+    // A rewritten copy would look trusted, although another user may have written the original.
     if ((await new PathTrust().check(file)) !== null) {
       left.push(file);
       continue;

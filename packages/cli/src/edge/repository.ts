@@ -12,14 +12,14 @@ const OUTPUT_BYTES = 64 * 1024 * 1024;
 
 const DATABASES = ['*.db', '*.sqlite', '*.sqlite3'];
 
-/** Looks at a repository and at the programs of this machine. Only reads. Git runs as `owner`, if given. */
+/** Inspects a repository and this machine's programs. Read-only. Git runs as `owner`, if given. */
 export async function readFacts(
   directory: string,
   variable: (name: string) => string | undefined,
   interpreter: string | undefined,
   owner?: { readonly uid: number; readonly gid: number },
 ): Promise<Answer<Facts>> {
-  // A monitor of the repository's settings is a program of somebody else.
+  // An fsmonitor in the repository's settings would run another user's program.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
   const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
   const git = async (...words: string[]): Promise<string> =>
@@ -67,7 +67,7 @@ export async function readFacts(
   });
 }
 
-/** A token in the address belongs into no file of the fleet. */
+/** A token in the URL must not end up in any of the fleet's files. */
 function withoutPassword(remote: string): string | null {
   if (remote.startsWith('https://')) return remote.replace(/^https:\/\/.*@/, 'https://');
   return /^(?:ssh:\/\/(?:[\w.+-]+@)?[^@]+|[\w.+-]+@[\w.-]+:[^@]+)$/.test(remote) ? remote : null;

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { type Readable, Writable } from 'node:stream';
 
-/** Reads until the end, or until there is more than the limit: a pipe may never end. */
+/** Reads until the end or just past the limit, because a pipe may never end. */
 export async function readUpTo(chunks: AsyncIterable<Buffer>, limitBytes: number): Promise<Buffer> {
   const read: Buffer[] = [];
   let bytes = 0;
@@ -13,18 +13,18 @@ export async function readUpTo(chunks: AsyncIterable<Buffer>, limitBytes: number
   return Buffer.concat(read);
 }
 
-/** How a terminal is asked. Its input ends with a line, or only with Ctrl-D. */
+/** A terminal prompt. Its input ends with a line, or only with Ctrl-D. */
 export interface HiddenPrompt {
   readonly text: string;
   readonly endsWith: 'line' | 'ctrl-d';
 }
 
-/** How long after a line the rest of a paste may come, in milliseconds. */
+/** How long to wait after a line for the rest of a paste, in milliseconds. */
 const PASTE_MS = 100;
 
 /**
- * Standard input. A terminal is asked, and does not show what is typed. All lines of a paste are taken, or the shell
- * would run the rest of a key as commands. `null`: the person gave up.
+ * Reads standard input. On a terminal, prompts without echo. Takes all lines of a paste, or else the shell would run
+ * the rest of a key as commands. Returns `null` if the user cancels.
  */
 export async function readSecretInput(
   input: Readable & { readonly isTTY?: boolean },

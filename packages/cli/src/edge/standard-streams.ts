@@ -3,19 +3,19 @@ import type { ExecInput } from '@idunn/client';
 type Signal = Extract<ExecInput, { kind: 'signal' }>['signal'];
 const SIGNALS: readonly Signal[] = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'];
 
-/** The size of our terminal; `null` if any standard stream is redirected, whose bytes must stay as they are. */
+/** The terminal's size. `null` if any standard stream is redirected, because its bytes must then pass unchanged. */
 export function windowSize(): { readonly columns: number; readonly rows: number } | null {
   const { stdin, stdout, stderr } = process;
   return stdin.isTTY && stdout.isTTY && stderr.isTTY ? { columns: stdout.columns, rows: stdout.rows } : null;
 }
 
-/** Resolves when the bytes are out, so that a slow reader slows the command down. */
+/** Resolves once the bytes are written, so that a slow reader applies backpressure. */
 export const writeBytes = (to: 'stdout' | 'stderr', bytes: Buffer): Promise<void> =>
   new Promise((resolve) => void process[to].write(bytes, () => resolve()));
 
 /**
- * Hands this process's input, signals and window size to `send`, until the returned function is called. `send` answers
- * whether more is taken. With `isRaw`, keys such as Ctrl-C travel as bytes to the terminal at the other end.
+ * Forwards this process's input, signals and window size to `send`, until the returned function is called. `send`
+ * returns whether more input is accepted. With `isRaw`, keys such as Ctrl-C go to the remote terminal as bytes.
  */
 export function lendStreams(isRaw: boolean, send: (input: ExecInput) => Promise<boolean>): () => void {
   const { stdin, stdout } = process;
@@ -23,7 +23,7 @@ export function lendStreams(isRaw: boolean, send: (input: ExecInput) => Promise<
   const onResize = (): void => void send({ kind: 'resize', columns: stdout.columns, rows: stdout.rows });
   for (const signal of SIGNALS) process.on(signal, onSignal);
   if (isRaw) {
-    // `io` also leaves the output alone. A Node that does not know it takes it for `true`.
+    // `io` also turns off output processing. A Node version without that mode treats it as `true`.
     stdin.setRawMode('io' as unknown as boolean);
     stdout.on('resize', onResize);
   }

@@ -3,7 +3,7 @@ import { controlUnit, installedUnit, startDetached } from '@idunn/install/system
 import { daemonStarter, startThrough } from '@idunn/install/upgrade';
 import type { Context } from '../context.ts';
 
-/** Starts the daemon in the background, through systemd where the fleet has a unit. Answers when it serves. */
+/** Starts the daemon in the background, through systemd if the fleet has a unit. Resolves once it serves. */
 export async function startDaemon(context: Context): Promise<Answer<unknown>> {
   const { environment, located, directories } = context;
   const unit = await installedUnit(environment, located.directory);

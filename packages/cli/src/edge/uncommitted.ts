@@ -3,21 +3,21 @@ import { isAbsolute } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-/** Nobody waits longer for what is only worth a remark. */
+/** A short timeout, because the result is only a warning. */
 const ANSWER_MS = 3_000;
 
 export interface WorkTree {
   readonly origin: string;
-  /** The branch that it must stand on; `null`: any. */
+  /** The branch that must be checked out. `null` for any. */
   readonly ref: string | null;
-  /** Whom Git runs as, if not as the caller. */
+  /** The user that Git runs as, if not the caller. */
   readonly owner?: { readonly uid: number; readonly gid: number; readonly env: NodeJS.ProcessEnv };
 }
 
 /**
- * Tracked files that differ from the last commit of what is deployed: the work tree of the source, where it stands on
- * the bound branch. None where that cannot be seen. It takes no lock that a person's own Git would wait for, and runs
- * no program that the repository's settings name.
+ * The tracked files in the source's work tree that differ from its last commit, if the bound branch is checked out.
+ * Empty if that cannot be determined. Takes no lock that the user's own Git would wait for, and runs no program that
+ * the repository's settings name.
  */
 export async function uncommitted({ origin, ref, owner }: WorkTree): Promise<readonly string[]> {
   if (!isAbsolute(origin)) return [];
@@ -31,13 +31,13 @@ export async function uncommitted({ origin, ref, owner }: WorkTree): Promise<rea
     if (ref !== null && (await git('symbolic-ref', '--quiet', 'HEAD'))[0]?.trim() !== ref) return [];
     const settings = await git('config', '--list', '--name-only', '-z');
     const filters = [...new Set(settings.filter((name) => name.startsWith('filter.')))];
-    // Git would take such a name for a shorter one with a value.
+    // Git would parse such a name as a shorter name with a value.
     if (filters.some((name) => name.includes('='))) return [];
     emptied.push(...filters);
     const changes = await git('status', '--porcelain', '-z', '-uno', '--no-renames', '--ignore-submodules=dirty');
     const files = changes.map((change) => change.slice(STATUS_LETTERS));
     if (files.length === 0 || filters.length === 0) return files;
-    // Only its filter could tell whether such a file differs: nothing is said of it.
+    // Only a file's filter could tell whether it differs, so filtered files are not reported.
     const attributes = await git('check-attr', '-z', 'filter', '--', ...files);
     return files.filter((_, index) => /^un(?:specified|set)$/.test(attributes[3 * index + 2] ?? ''));
   } catch {
@@ -45,5 +45,5 @@ export async function uncommitted({ origin, ref, owner }: WorkTree): Promise<rea
   }
 }
 
-/** Two letters and a space stand before each file. */
+/** Each file name is preceded by two status letters and a space. */
 const STATUS_LETTERS = 3;

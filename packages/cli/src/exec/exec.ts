@@ -11,12 +11,12 @@ export interface ExecOptions extends CommonOptions {
   readonly reason?: string;
 }
 
-/** What a shell answers for a command that it does not find. */
+/** The exit code of a shell for a command that it cannot find. */
 const NOT_FOUND = 127;
 
 type Ended = Extract<ExecEvent, { event: 'ended' }>;
 
-/** `idunn exec TARGET [-- COMMAND…]`: exits as the command does. */
+/** `idunn exec TARGET [-- COMMAND…]`: exits with the command's exit code. */
 export async function execute(
   environment: Environment,
   target: string,
@@ -54,7 +54,10 @@ export async function execute(
   return EXIT.aborted;
 }
 
-/** Joins our standard streams to the command's until it ends; `null` if the daemon went first. */
+/**
+ * Connects this process's standard streams to the command's until it exits. Returns `null` if the daemon disconnects
+ * first.
+ */
 async function relay(
   { environment, client, json }: Context,
   events: AsyncIterable<ExecEvent>,

@@ -13,7 +13,10 @@ export interface DaemonOptions extends CommonOptions {
   readonly systemd?: boolean;
 }
 
-/** `idunn daemon`: in the foreground until it is ended, or with --detach in the background once it answers. */
+/**
+ * `idunn daemon`: runs in the foreground until it is stopped. With --detach, it runs in the background and the command
+ * returns once it responds.
+ */
 export async function daemon(environment: Environment, options: DaemonOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

@@ -9,7 +9,7 @@ import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { renderFleetBackup, renderFleetRestore } from './render-backup.ts';
 
-/** `idunn backup --fleet`: with or without a daemon. One that runs enters it in the history. */
+/** `idunn backup --fleet`: works with or without a daemon. A running daemon records the backup in the history. */
 export async function backUpFleet(environment: Environment, options: BackupOptions): Promise<number> {
   const opened = await openContext(environment, options);
   const { to, verify, reason, json = false } = options;
@@ -43,7 +43,7 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
   return show(opened.value, Promise.resolve(taken), (value) => renderFleetBackup('backed up', value, style));
 }
 
-/** Unpacks the file in `directory`, for a moment. */
+/** Temporarily unpacks the file in `directory`. */
 async function verifyFile(environment: Environment, directory: string, file: string, json: boolean): Promise<number> {
   const verified = await maintain(directory, 'verify', { file: resolve(environment.directory, file) });
   if (!verified.ok) return refuse(environment, json, verified.refusal);
@@ -80,7 +80,7 @@ export async function restoreFleet(environment: Environment, options: RestoreFle
   return EXIT.done;
 }
 
-/** The directory that is named, else the fleet that is found, else the place where one would be found. It is made. */
+/** The named directory, else the fleet that is found, else the default location. Creates it if it is missing. */
 export async function fleetDirectory(environment: Environment, option: string | undefined): Promise<Answer<string>> {
   const { directory, home, root } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);

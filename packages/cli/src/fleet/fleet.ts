@@ -15,7 +15,7 @@ export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'pla
   readonly confirm?: string;
 }
 
-/** The router lets open requests end before it exits. */
+/** The router lets open requests finish before it exits. */
 const EXIT_LIMIT_MS = 60_000;
 const LOOK_MS = 25;
 
@@ -33,7 +33,7 @@ export async function endFleet(
   const status = await client.status();
   if (status.ok) return end(context, status.value, options);
   if (status.refusal.code !== 'daemon-unreachable') return refuse(environment, json, status.refusal);
-  // Only a daemon can stop the services and record it. None is started for a removal that is not confirmed.
+  // Only a daemon can stop the services and record that. Do not start one for an unconfirmed removal.
   const confirm = (await fleetIdIn(located.directory)) ?? '';
   const unconfirmed = verb === 'remove' ? await confirmRemoval(context, confirm, [], options) : null;
   if (unconfirmed !== null) return unconfirmed;
@@ -132,7 +132,7 @@ async function endTargets(
   names: readonly string[],
   options: EndFleetOptions,
 ): Promise<number> {
-  // They would start targets again, now or under the next daemon.
+  // Cancel these batches, because they would start targets again, now or under the next daemon.
   for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
     const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);
     if (cancelled.ok) printLines(context.environment.err, [`Cancelled ${id}: ${title}.`]);
@@ -151,7 +151,7 @@ const leftoverAt = ({ directories }: Context, path: string): Leftover => ({
 
 const exited = ({ processes }: FleetEnding): string => `observer, ${Object.keys(processes).join(', ')} have exited`;
 
-/** Has the daemon end its helpers and itself, and sees each gone. Answers an exit code if that fails. */
+/** Asks the daemon to stop its helpers and itself, and waits for each to exit. Returns an exit code if that fails. */
 async function stopPrograms(
   context: Context,
   removed: boolean,

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { FLEET_FILE, type RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 
-/** No socket, or nobody behind it. A daemon that hangs, or that is another user's, is not missing. */
+/** Matches a missing socket, or one with no listener. A daemon that hangs or belongs to another user is not missing. */
 const IS_MISSING = /: (?:it is not there|no process listens on it)$/;
 
 /**
- * Asks a person at a terminal whether a missing daemon shall be started, and starts it. Answers why the command cannot
- * go on, or `null` if it may try.
+ * On a terminal, offers to start a missing daemon, and starts it. Returns why the command cannot continue, or `null` if
+ * it may try.
  */
 export async function offerDaemon(context: Context, { plain }: { plain?: boolean }): Promise<RefusalAnswer | null> {
   const { environment, client, located, json, server, isTenant } = context;
@@ -18,14 +18,14 @@ export async function offerDaemon(context: Context, { plain }: { plain?: boolean
   if (running.ok) return null;
   const { refusal } = running;
   if (refusal.code !== 'daemon-unreachable' || !IS_MISSING.test(refusal.reason)) return refusal;
-  // Another user's daemon has its socket elsewhere, and may well run.
+  // Another user's daemon has its socket elsewhere, and may be running.
   if ((await stat(join(located.directory, FLEET_FILE))).uid !== environment.user.uid) return refusal;
   const { whyNotStarted } = await import('../edge/daemon-away.ts');
   const before = await whyNotStarted(context);
   if (before !== null) return { ...refusal, remedy: before };
   const answer = await environment.ask(`The daemon of ${located.directory} is not running. Start it? [Y/n] `);
   if (answer === null || !/^(?:y|yes|)$/i.test(answer.trim())) return refusal;
-  // The question may have stood for a long time.
+  // Check again, because the prompt may have waited for a long time.
   if ((await client.version()).ok) return null;
   const meanwhile = await whyNotStarted(context);
   if (meanwhile !== null) return { ...refusal, remedy: meanwhile };

@@ -11,17 +11,17 @@ import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';
 export interface FollowOptions extends PreconditionOptions {
   /** Why the command is given. */
   readonly reason?: string;
-  /** Return once the command is durable, without looking on. */
+  /** Return once the command is durable, without following it. */
   readonly detach?: boolean;
-  /** Look on for at most so many seconds. */
+  /** Follow for at most this many seconds. */
   readonly timeout?: number;
-  /** Plain lines also on a terminal. */
+  /** Print plain lines even on a terminal. */
   readonly plain?: boolean;
   /** On a terminal, every phase instead of the stages. */
   readonly verbose?: boolean;
 }
 
-/** How long a daemon that is gone is asked for again before we stop looking on. */
+/** How long to retry an unreachable daemon before giving up on following. */
 export const GIVE_UP_MS = 60_000;
 
 /** The commands that start a release. The others have only a few phases, which are shown as they are. */
@@ -33,7 +33,7 @@ export function reportKindOf({ json, environment }: Context, options: FollowOpti
   return HAS_STAGES.has(command) && options.verbose !== true ? 'stages' : 'live';
 }
 
-/** A command that was recorded, and the transaction that it began or is about. */
+/** A recorded command, and the transaction that it began or refers to. */
 export interface Taken {
   readonly request: CommandRequest;
   readonly target: string;
@@ -41,8 +41,8 @@ export interface Taken {
 }
 
 /**
- * Shows the transaction until it ends, we are interrupted, or the time is up. The command is durable in the daemon:
- * looking away never stops it, and the answer is then `waiting`.
+ * Shows the transaction until it ends, the user interrupts, or the timeout expires. The command is durable in the
+ * daemon, so it continues when the CLI stops following. The result is then `waiting`.
  */
 export async function followTransaction(
   context: Context,
@@ -117,7 +117,7 @@ function leave(
   return 'waiting';
 }
 
-/** A repeat must be the same request. */
+/** The options that reproduce the request, because a repeat must be identical. */
 function choiceOf(request: CommandRequest): string {
   const allowed = 'allowBreaking' in request ? ` --allow-breaking ${request.allowBreaking}` : '';
   if (request.kind === 'up') {

@@ -3,7 +3,7 @@ import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
 const OF_A_START = /^(?:candidate-exited|rehearsal-failed)$/;
 const OF_A_STEP = /^step-failed$/;
 
-/** What programs print for common causes that lie in the recipe or the machine, not in the source. */
+/** Output patterns for common failures whose cause is in the recipe or the machine, not in the source. */
 const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (found: string) => string])[] = [
   [
     OF_A_START,
@@ -39,7 +39,7 @@ const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (found:
 const textsOf = (value: unknown): string[] =>
   typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsOf) : [String(value)];
 
-/** A cause that the output of a failed step or start shows, with what to do; `null` if it shows none. */
+/** The cause that a failed step's or start's output shows, with a remedy. `null` if it shows none. */
 export function likelyCause({ code, detail }: DeepReadonly<RefusalAnswer>): string | null {
   const lastFirst = textsOf(detail).toReversed().join('\n');
   for (const [codes, printed, cause] of CAUSES) {

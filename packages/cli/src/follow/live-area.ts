@@ -2,7 +2,7 @@ import type { TextOutput } from '../edge/environment.ts';
 import { printLines } from '../render/print.ts';
 import { widthOf } from '../render/table.ts';
 
-/** The last lines of a terminal, which are drawn again in place. */
+/** The last lines of a terminal, which are redrawn in place. */
 export interface LiveArea {
   /** Replaces the area's lines. `above` is printed before them, and stays. */
   draw(lines: readonly string[], above?: readonly string[]): void;
@@ -13,7 +13,7 @@ export function liveArea(out: TextOutput): LiveArea {
   return {
     draw(lines, above = []) {
       if (above.length === 0 && lines.join() === drawn.join()) return;
-      // The terminal has wrapped what is long, and more if its window was narrowed.
+      // The terminal has wrapped long lines, and wraps more if its window was narrowed.
       const height = drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / out.columns)), 0);
       // Ctrl-C has moved the cursor to the right. Erasing from the first column of the top row would scroll in tmux.
       if (height > 0) out.write(`\r\u001b[${height}A \u001b[J\r`);

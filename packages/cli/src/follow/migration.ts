@@ -21,7 +21,7 @@ export function migrationText(migration: Migration): string {
   return printable(`${changeOf(migration)}: ${parts.join(', ')}`);
 }
 
-/** What became of the state. Where an operator is required, the refusal says it. */
+/** What happened to the state. If an operator is required, the refusal describes that instead. */
 export function migrationOutcome({ migration, outcome }: OutcomeEvent): string[] {
   if (migration === undefined || outcome === 'operator-required') return [];
   const { kind, from, to, step, backup } = migration;

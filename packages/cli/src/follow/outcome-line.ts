@@ -1,6 +1,6 @@
 import type { OutcomeLine } from '@idunn/client';
 
-/** An end that no transaction reported: there is nothing to measure, or we looked on no longer. */
+/** An outcome that no transaction reported, because there is nothing to measure or the CLI stopped following. */
 export const unmeasured = (
   said: Pick<OutcomeLine, 'target' | 'transaction' | 'outcome' | 'refusal'>,
   nowMs: number,

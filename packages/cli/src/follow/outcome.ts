@@ -8,7 +8,7 @@ import { siteHeadline } from '../status/render-site.ts';
 import { migrationOutcome } from './migration.ts';
 import { failedRequestLines, failedRequests } from './requests.ts';
 
-/** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
+/** The end of a transaction: one sentence on what is admitted now, then the reason if it failed. */
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = [
     ...warningLines(event, style),
@@ -28,7 +28,7 @@ export const warningLines = ({ warnings = [] }: Pick<OutcomeEvent, 'warnings'>, 
     warning.split('\n').map((line, index) => `${index === 0 ? `${style.note('warning:')} ` : ''}${printable(line)}`),
   );
 
-/** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */
+/** The headline of `idunn down` and `idunn remove`. `null` if the usual sentence fits. */
 function endHeadline(
   { outcome, target, durationMs }: OutcomeEvent,
   style: Style,
@@ -95,12 +95,12 @@ function headline(event: OutcomeEvent, style: Style): string {
 
 const named = ({ incarnation }: OutcomeEvent): string => (incarnation === null ? '' : ` as ${short(incarnation)}`);
 
-/** What was measured, and nothing of what was not. */
+/** Shows only the figures that were measured. */
 function measures(event: OutcomeEvent): string {
   return [`${duration(event.ownMs)} of it Idunn's own`, ...gapOf(event), ...requestsOf(event)].join(', ');
 }
 
-/** A gap longer than the deployment began before it: nobody wrote meanwhile, and nothing was held up. */
+/** A gap longer than the deployment began before it. The service was idle, so no write was delayed. */
 function gapOf({ writeGapMs, durationMs }: OutcomeEvent): string[] {
   if (writeGapMs === null) return [];
   return [writeGapMs <= durationMs ? `write gap ${duration(writeGapMs)}` : 'no write gap seen'];

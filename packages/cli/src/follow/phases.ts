@@ -9,7 +9,7 @@ import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
 const NAME_WIDTH = 'write-lease-granted'.length;
 const TIME_WIDTH = 10;
 
-/** One phase that is over: whether it was reached, its name, the time it took, and its note. */
+/** One finished phase: whether it was reached, its name, its duration and its note. */
 export function renderPhase(line: PhaseLine, end: PhaseEnd, style: Style): string {
   const took = line.tookMs === null ? '' : duration(line.tookMs);
   const note = line.note === null ? '' : `  ${style.dim(line.note)}`;
@@ -17,7 +17,7 @@ export function renderPhase(line: PhaseLine, end: PhaseEnd, style: Style): strin
   return `  ${sign} ${pad(line.phase, NAME_WIDTH)} ${took.padStart(TIME_WIDTH)}${note}`;
 }
 
-/** The phase at work, with its running time, its step, and the reason of a wait. */
+/** The current phase, with its running time, its step, and the reason for any wait. */
 export function renderCurrent(progress: TransactionProgress, nowMs: number, frame: number, style: Style): string[] {
   const { spinner } = signsOf(style);
   const sign = style.bold(spinner[frame % spinner.length] ?? '');
@@ -44,7 +44,7 @@ function currentText(line: PhaseLine, nowMs: number, style: Style): string {
   return `${style.bold(pad(line.phase, NAME_WIDTH))} ${running}${note}`;
 }
 
-/** On what, since when, until when, and what ends it. */
+/** Describes a wait: its cause, its start, its deadline and its remedy. */
 export function waitText({ what, since, until, remedy }: WaitNoteAnswer): string {
   const limit = until === null ? 'without a limit' : `until ${timeOf(until)} at most`;
   const ending = remedy.startsWith('it ') ? remedy : `what to do: ${remedy}`;
@@ -53,7 +53,7 @@ export function waitText({ what, since, until, remedy }: WaitNoteAnswer): string
 
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');
 
-/** Never a silent wait (F2). */
+/** Shows every wait, so that none is silent (F2). */
 export function renderWait({ wait, lost }: Pick<TransactionProgress, 'wait' | 'lost'>, style: Style): string[] {
   const lines: string[] = [];
   if (wait !== null) {

@@ -14,7 +14,7 @@ import { advance, NO_STAGE_HISTORY, type StageHistory } from './stages.ts';
 export interface PhaseLine {
   readonly phase: string;
   readonly atMs: number;
-  /** `null` while it is the current one. */
+  /** `null` while this is the current phase. */
   readonly tookMs: number | null;
   readonly note: string | null;
 }
@@ -23,18 +23,18 @@ export interface PhaseLine {
 export interface TransactionProgress {
   readonly target: string;
   readonly transaction: string;
-  /** The command that is followed, where it is known. */
+  /** The command that is being followed, if known. */
   readonly request?: CommandRequest['kind'];
   readonly ahead: number;
   readonly phases: readonly PhaseLine[];
-  /** The same way, in the stages that a user knows. */
+  /** The same progress, as user-facing stages. */
   readonly stageHistory: StageHistory;
   readonly wait: WaitNoteAnswer | null;
-  /** The step at work inside the current phase, and its last word. */
+  /** The running step inside the current phase, and its last message. */
   readonly step: { readonly step: string; readonly text: string } | null;
-  /** While it goes through the stages of a policy. */
+  /** Set while the transaction goes through the stages of a policy. */
   readonly rollout?: StagedStatus | undefined;
-  /** Set while the daemon does not answer. */
+  /** Set while the daemon is unreachable. */
   readonly lost: RefusalAnswer | null;
   readonly outcome: OutcomeEvent | null;
 }
@@ -56,13 +56,16 @@ export type Reported = Followed | { readonly kind: 'rollout'; readonly rollout: 
 /** Shows one transaction while it runs. */
 export interface Reporter {
   told(followed: Reported): void;
-  /** The newest that is known. */
+  /** The latest known progress. */
   readonly progress: TransactionProgress;
   /** Leaves the screen as it is and stops drawing. */
   end(): void;
 }
 
-/** The next progress. Reported twice or told late changes nothing: a phase is known by its name. */
+/**
+ * Applies one report to the progress. A duplicate or late report changes nothing, because phases are identified by
+ * name.
+ */
 export function fold(progress: TransactionProgress, followed: Reported): TransactionProgress {
   const next = withReported(progress, followed);
   return {
@@ -129,12 +132,12 @@ function fromEvent(progress: TransactionProgress, event: EventAnswer): Transacti
   }
 }
 
-/** What a phase came to; `stopped` when the transaction turned back or ended in it, so that it was never reached. */
+/** How a phase ended. `stopped` if the transaction turned back or ended in it, so that it was never reached. */
 export type PhaseEnd = 'reached' | 'stopped';
 
 /**
- * The phases that are over, each with what it came to. One that ended is held back until what follows is known, which
- * the daemon says in the same breath.
+ * The finished phases, each with how it ended. A finished phase is held back until its successor is known, which the
+ * daemon reports right afterwards.
  */
 export function overPhases({
   phases,
@@ -152,7 +155,7 @@ const WELL: ReadonlySet<OutcomeNameAnswer> = new Set(['admitted', 'restored', 'u
 
 const isTurning = (phase: string): boolean => phase === 'aborting' || phase === 'returning';
 
-/** Gives every phase that is over the time until the next one or the end, where the daemon did not say it. */
+/** If the daemon gave no duration for a finished phase, uses the time until the next phase or the end. */
 function closed(phases: readonly PhaseLine[], endMs: number | null): readonly PhaseLine[] {
   return phases.map((line, index) => {
     const overMs = phases[index + 1]?.atMs ?? endMs;

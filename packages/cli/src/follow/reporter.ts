@@ -35,10 +35,10 @@ export function reporterFor(
   }
 }
 
-/** A log hears of a rollout this often while only its counts change; some CI systems end a job that is silent. */
+/** How often to log a rollout while only its counts change. Some CI systems kill a job that prints nothing. */
 const ROLLOUT_AGAIN_MS = 30_000;
 
-/** Answers whether a rollout is worth another entry in a log. */
+/** Returns a function that decides whether a rollout needs another log entry. */
 function rolloutPace(environment: Environment): (rollout: StagedStatus) => boolean {
   let said = { revision: -1, atMs: 0 };
   return ({ revision, state }) => {
@@ -50,7 +50,7 @@ function rolloutPace(environment: Environment): (rollout: StagedStatus) => boole
   };
 }
 
-/** One JSON object a line. A snapshot stands for events that were missed, so it is told as those events. */
+/** Prints one JSON object per line. A snapshot replaces missed events, so it is printed as those events. */
 function jsonReporter(environment: Environment, start: TransactionProgress): Reporter {
   const { out } = environment;
   const isDue = rolloutPace(environment);
@@ -84,10 +84,10 @@ function missedEvents(before: TransactionProgress, after: TransactionProgress): 
   return after.outcome === null ? phases : [...phases, after.outcome];
 }
 
-/** A wait that is over sooner is not worth a line. */
+/** Shorter waits are not shown. */
 const WORTH_SAYING_MS = 1_000;
 
-/** A line for each thing that is over, and for each wait that lasts; for logs, pipes and CI. */
+/** Prints a line for each finished phase and each long wait. For logs, pipes and CI. */
 function plainReporter(environment: Environment, start: TransactionProgress): Reporter {
   const style = styleOf(environment, environment.out);
   const say = (lines: readonly string[]): void => printLines(environment.out, lines);
@@ -115,7 +115,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
         say([`      ${stageText(followed.rollout)}`, ...stageLines(followed.rollout).map((line) => `        ${line}`)]);
       }
       if (progress.lost !== null && before.lost === null) say(renderWait({ wait: null, lost: progress.lost }, style));
-      // The first word of each step; what it prints is kept, and comes with a failure.
+      // Print only the first message of each step. Its full output is kept, and is shown on failure.
       if (progress.step !== null && (progress.step.step !== before.step?.step || isOfRollout(followed))) {
         say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
       }
@@ -130,7 +130,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
 
 const FRAME_MS = 100;
 
-/** Done phases scroll by; what is at work is drawn again in place below them. */
+/** Finished phases scroll by. The current phase is redrawn in place below them. */
 function liveReporter(environment: Environment, start: TransactionProgress): Reporter {
   const { out } = environment;
   const style = styleOf(environment, out);
@@ -166,11 +166,11 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
       erase();
       for (const { line, end } of newlyOver(before, progress)) {
         const text = renderPhase(line, end, style);
-        // The last note may name a file, which is of no use when it is cut.
+        // Do not truncate the last note, because it may name a file.
         printLines(out, [line.phase === 'complete' ? text : fit(text, out.columns)]);
       }
       const { step } = progress;
-      // What the cache says is over at once, and would never be seen.
+      // A cache message is replaced immediately and would never be seen, so print it permanently.
       const isCached = step?.step !== before.step?.step && (step?.step === 'cache' || step?.text.startsWith('reused '));
       if (step !== null && (isCached || isOfRollout(followed))) {
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
@@ -186,7 +186,7 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
   };
 }
 
-/** Without a wait that is over sooner than it could be read. */
+/** Hides a wait that may end before it can be read. */
 const worthShowing = (progress: TransactionProgress, nowMs: number): TransactionProgress =>
   progress.wait !== null && nowMs - Date.parse(progress.wait.since) < WORTH_SAYING_MS
     ? { ...progress, wait: null }

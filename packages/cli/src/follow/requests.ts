@@ -22,8 +22,8 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
 }
 
 /**
- * What a deployment gives the requests that the old version has begun. The test holds these times against the
- * authority's, whose import would slow down every command.
+ * How long a deployment gives the old version's open requests. A test compares these times with the authority's,
+ * because importing that package would slow down every command.
  */
 export function openRequestsOf({ health, state, rollout, route, drainMs, deadlines }: PlanAnswer): string {
   const drain = `drain ${duration(drainMs)}`;

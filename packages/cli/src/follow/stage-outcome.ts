@@ -10,7 +10,7 @@ import { warningLines } from './outcome.ts';
 import type { TransactionProgress } from './progress.ts';
 import { failedRequestLines } from './requests.ts';
 
-/** To a tenth of a second: nobody who waits for a deployment cares for less. */
+/** Rounded to a tenth of a second, which is precise enough for a deployment. */
 export const seconds = (ms: number): string =>
   ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
 
@@ -21,7 +21,7 @@ const { note: NOTE } = SENTENCES;
 /** Notes that only explain a phase. Every other note is for the user. */
 const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
 const WITHOUT_NOTES = /^(?:aborting|returning)$/;
-/** The expected pause beside it says the same in a user's words. */
+/** Omitted, because the expected pause next to it says the same in plainer words. */
 const WRITE_GAP = NOTE.writeGap;
 const WARNINGS = [NOTE.unasked, NOTE.willFail];
 

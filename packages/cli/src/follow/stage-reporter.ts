@@ -13,12 +13,12 @@ import { type PassedStage, passedStages, STAGE_WIDTH, type StageName } from './s
 import { waitLines } from './waits.ts';
 
 const FRAME_MS = 100;
-/** These are usually over at once. They keep a line only if they fail, or take time. */
+/** These stages usually finish immediately. They keep a line only if they fail or are slow. */
 const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
 const NOTABLE_MS = 3_000;
 const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', restart: 'Restarting' };
 
-/** The stages that are over stay on the screen; the one at work is drawn again in place below them. */
+/** Finished stages stay on the screen. The current stage is redrawn in place below them. */
 export function stageReporter(environment: Environment, start: TransactionProgress): Reporter {
   const { out } = environment;
   const style = styleOf(environment, out);
@@ -53,7 +53,7 @@ export function stageReporter(environment: Environment, start: TransactionProgre
         ...remarkLines(followed, style),
         ...stageOutcome(progress, style),
       ];
-      // A build may print thousands of lines a second: the next frame shows its last one.
+      // A build may print thousands of lines a second, so leave those to the next frame, which shows the last one.
       if (lasting.length > 0) draw(lasting);
     },
     end: stopFrames,
@@ -68,7 +68,7 @@ function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): str
   return `  ${sign} ${pad(name, STAGE_WIDTH)}  ${style.dim(seconds(tookMs))}`;
 }
 
-/** What the cache or a rollout says is over at once, and would never be seen in place. */
+/** A cache or rollout message is replaced immediately and would never be seen in place, so print it permanently. */
 function remarkLines(told: Reported, style: Style): string[] {
   if (told.kind !== 'event' || told.event.event !== 'progress') return [];
   const { step, text } = told.event;
@@ -76,7 +76,7 @@ function remarkLines(told: Reported, style: Style): string[] {
   return isRemark ? [style.dim(`    ${step}: ${printable(text)}`)] : [];
 }
 
-/** The stage at work with its time and its step. Only what asks something of the reader is never cut. */
+/** The current stage with its time and its step. Lines that ask the reader to act are never truncated. */
 function currentLines(progress: TransactionProgress, nowMs: number, frame: number, columns: number, style: Style) {
   const { stageHistory, ahead, rollout, wait, lost } = progress;
   const { spinner } = signsOf(style);
@@ -97,9 +97,9 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   return [...[head, ...stepLines].map((line) => fit(line, columns - 1)), ...below.map((line) => `    ${line}`)];
 }
 
-/** One line, whatever the step printed: of a progress bar its last state, without its colours. */
+/** Reduces a step's output to one line: for a progress bar its last state, without colours. */
 export function stepText({ step, text }: { readonly step: string; readonly text: string }): string {
-  // Idunn's own last step has a name that reads like one of the recipe's.
+  // Idunn's own last step has a name that looks like a recipe step.
   if (step === 'install' && /^sha256:\w+$/.test(text)) return 'storing the release';
   const last =
     stripVTControlCharacters(text)

@@ -1,7 +1,7 @@
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/client';
 import { matchesAny, SENTENCES } from '@idunn/client/words';
 
-/** The stages that a user knows, in the order in which a deployment can pass them. */
+/** The user-facing stages, in the order in which a deployment can pass through them. */
 const STAGES = [
   'plan',
   'build',
@@ -22,7 +22,7 @@ export type StageName = (typeof STAGES)[number];
 export interface EnteredStage {
   readonly name: StageName;
   readonly atMs: number;
-  /** The build step at work, and the last line that it printed. */
+  /** The running build step, and the last line that it printed. */
   readonly step?: { readonly step: string; readonly text: string };
 }
 
@@ -36,7 +36,7 @@ export interface StageHistory {
 
 export const NO_STAGE_HISTORY: StageHistory = { stages: [], migrates: false };
 
-/** A program with state starts only with its grant, so the start lasts until the phase after that. */
+/** A program with state starts only with its grant, so the `start` stage lasts until the phase after the grant. */
 const OF_PHASE: Readonly<Record<string, StageName>> = {
   planned: 'plan',
   materialized: 'build',
@@ -58,14 +58,14 @@ const OF_PHASE: Readonly<Record<string, StageName>> = {
   returning: 'roll back',
 };
 
-/** These have no phase of their own: only their waits tell of them. */
+/** These stages have no phase of their own. Only their waits reveal them. */
 const { rehearsal, migrationRehearsal, drain, firstReading, firstPresence, rolloutStage } = SENTENCES.wait;
 const REHEARSAL = [rehearsal, migrationRehearsal];
 const LAUNCH = [firstReading, firstPresence];
 
 const SKIPPED = [SENTENCES.note.notApplicable, SENTENCES.note.retained];
 
-/** The stage of a transaction of which only the present is known, as in a status. */
+/** The stage of a transaction when only its current state is known, as in a status. */
 export function stageAt(phase: string, wait: WaitNoteAnswer | null, migrates: boolean): StageName | undefined {
   if (phase === 'sealed' && matchesAny(wait?.what ?? '', REHEARSAL)) return 'try on a copy';
   if (drain.test(wait?.what ?? '')) return 'slow requests';
@@ -79,7 +79,7 @@ interface Known {
   readonly outcome: OutcomeEvent | null;
 }
 
-/** The history after what is known now. A stage is entered once, and never after a later one. */
+/** Updates the history with what is known now. A stage is entered once, and never after a later one. */
 export function advance(
   before: StageHistory,
   { phases, wait, outcome }: Known,
@@ -94,7 +94,7 @@ export function advance(
     if (last === undefined || STAGES.indexOf(name) > STAGES.indexOf(last.name)) stages.push({ name, atMs });
   };
   const fail = (atMs: number, code: string | null): void => {
-    // A follower that comes late has missed the wait.
+    // A follower that attaches late has missed the wait.
     if (code?.includes('rehearsal') === true) enter('try on a copy', atMs);
     failed ??= { stage: stages.at(-1)?.name ?? 'plan', atMs };
   };
@@ -110,7 +110,7 @@ export function advance(
   if (wait !== null && phase === 'warming' && rolloutStage.test(wait.what)) enter('roll out', Date.parse(wait.since));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
-  // The switch of a site tells only of its directories.
+  // During a site's switch, progress events only name its directories.
   if (event?.event === 'progress' && last !== undefined && last.name !== 'switch') {
     stages[stages.length - 1] = { ...last, step: { step: event.step, text: event.text } };
   }
@@ -123,7 +123,7 @@ export interface PassedStage {
   readonly hasFailed: boolean;
 }
 
-/** The stages that are over. */
+/** The finished stages. */
 export function passedStages({ stages, failed }: StageHistory, outcome: OutcomeEvent | null): PassedStage[] {
   return stages.flatMap(({ name, atMs }, index) => {
     const isCause = failed?.stage === name;

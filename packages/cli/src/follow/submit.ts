@@ -17,8 +17,8 @@ import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts
 import { unmeasured } from './outcome-line.ts';
 
 /**
- * Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24).
- * `onRefusal`: what to do in place of printing a refusal, by its code.
+ * Submits one command and follows its transaction. Repeating an operation id follows the original transaction (F24).
+ * `onRefusal`: handlers, by refusal code, that run instead of printing the refusal.
  */
 export async function run(
   context: Context,
@@ -45,7 +45,10 @@ export async function run(
   return certified;
 }
 
-/** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
+/**
+ * Reports the commands queued ahead. They may wait on a freeze for days, and this command's own events would not show
+ * that (F2).
+ */
 function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
   if (repeated || ahead.length === 0) return '';
   const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
@@ -61,8 +64,8 @@ export function reject({ environment, json }: Context, target: string | null, wh
 }
 
 /**
- * A daemon that dies before it answers may have recorded the command. It is asked again under the same operation id, so
- * the next daemon takes it up or begins it, and never runs it twice (I6, I12).
+ * A daemon that dies before it replies may have recorded the command. This retries with the same operation id, so the
+ * next daemon resumes or begins the command and never runs it twice (I6, I12).
  */
 export async function askUntilAnswered<T>(
   { environment }: Context,
@@ -92,6 +95,6 @@ const ASK_AGAIN_TIMES = 240;
 const isLost = ({ code, reason }: RefusalAnswer): boolean =>
   code === 'host-lost' || (code === 'daemon-unreachable' && reason.includes('hang up'));
 
-/** The last line of `up --json` when nothing was begun. */
+/** The last line of `up --json` when no transaction began. */
 const rejection = (target: string | null, refusal: RefusalAnswer, nowMs: number): OutcomeLine =>
   unmeasured({ target, transaction: null, outcome: 'rejected', refusal }, nowMs);

@@ -6,7 +6,7 @@ import { abridged, span } from '../render/words.ts';
 
 const { wait: WAIT, endsAlone } = SENTENCES;
 
-/** The waits that every deployment has, in a user's words. An empty text: the stage says it already. */
+/** Plain descriptions of the waits that every deployment has. An empty text means that the stage name is enough. */
 const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
   [[WAIT.plan], 'reading the commit and its recipe'],
   [[WAIT.tree, WAIT.seal], ''],
@@ -18,17 +18,17 @@ const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
   [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
 ];
 
-/** What is going on, if the wait needs nobody; else `null`. */
+/** Describes a wait that needs no operator. Returns `null` for any other wait. */
 export function ordinaryText({ what, remedy }: WaitNoteAnswer): string | null {
   const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
   return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${printable(abridged(what))}` : null);
 }
 
-/** Most waits with a deadline are over before this, whatever they are for. */
+/** Most waits with a deadline end within this time. */
 const NOTICED_AFTER_MS = 2_000;
 const LONG_MS = 10_000;
 
-/** A wait for a person: one quiet line while it is ordinary, else its cause and what ends it (F2). */
+/** A human-readable wait: one dim line if it is ordinary, otherwise its cause and remedy (F2). */
 export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Style): string[] {
   if (wait === null) return [];
   const lastedMs = nowMs - Date.parse(wait.since);

@@ -69,7 +69,7 @@ export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): st
   return refusal === null ? lines : [...lines, '', `idunn up would refuse: ${refused(refusal)}`];
 }
 
-/** An arrow leads to a provider. Red: not Ready. Dashed: optional. Dotted: ordering and conflicts. */
+/** Arrows point to providers. Red: not Ready. Dashed: optional. Dotted: ordering and conflicts. */
 export function renderDot({ fleet, targets }: GraphAnswer): string[] {
   const quoted = JSON.stringify;
   const edge = (from: string, to: string, label: string, more = ''): string =>

@@ -7,7 +7,7 @@ import { credentialOf, secretOf } from '../secrets/render.ts';
 
 type Row = readonly [name: string, text: string];
 
-/** What was sealed, from the commit to the process, in the order in which it came about. Digests are whole here. */
+/** Shows what was sealed, from the commit to the process, in chronological order. Digests are shown in full. */
 export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
   const { plan, release } = dossier;
   return [
@@ -82,7 +82,7 @@ function launchRows(plan: PlanAnswer): Row[] {
   ];
 }
 
-/** What runs, each digest beside the sealed one's verdict. */
+/** The running process, with each digest compared to the sealed one. */
 function processRows({ process, release }: DossierAnswer, style: Style): Row[] {
   if (process === null) return [];
   const signs = signsOf(style);

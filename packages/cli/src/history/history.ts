@@ -12,10 +12,10 @@ export interface HistoryOptions extends CommonOptions {
 
 const LINES_DEFAULT = 30;
 const PAGE_ENTRIES = 1_000;
-/** The short form looks no further back. */
+/** The short form reads at most this many pages. */
 const PAGES_LIMIT = 20;
 
-/** `idunn history [SUBJECT]`: of the fleet, or of one target or transaction. */
+/** `idunn history [SUBJECT]`: the history of the fleet, or of one target or transaction. */
 export async function history(
   environment: Environment,
   subject: string | undefined,
@@ -25,13 +25,13 @@ export async function history(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, style, json } = opened.value;
   const of = subject === undefined ? {} : { subject };
-  // Who names a transaction asks for its steps.
+  // A user who names a transaction wants its steps.
   const isFull = full || json || /^tx-[0-9a-f]{32}$/.test(subject ?? '');
   const lines = limit ?? LINES_DEFAULT;
   const answer = await (isFull
     ? client.history({ ...of, ...(limit === undefined ? {} : { limit }) })
     : readBack(client, of, lines));
-  // What stands under the whole fleet is told with every subject, and says of none that it is there.
+  // Fleet-wide entries are returned for every subject, so they do not prove that the subject exists.
   const isKnown = answer.ok && answer.value.entries.some((entry) => entry.subject !== WHOLE_FLEET);
   if (answer.ok && !isKnown && subject !== undefined && subject !== WHOLE_FLEET) {
     const known = await client.inspect(subject);
@@ -42,14 +42,14 @@ export async function history(
   );
 }
 
-/** Reads back until the entries tell of so many things, or there are no more. */
+/** Reads older pages until the entries cover `lines` happenings, or the history ends. */
 async function readBack(client: Client, of: { readonly subject?: string }, lines: number): Promise<Answer<History>> {
   const entries: HistoryEntryAnswer[] = [];
   for (let pages = 1; ; pages++) {
     const before = entries.at(-1)?.sequence;
     const page = await client.history({ ...of, limit: PAGE_ENTRIES, ...(before === undefined ? {} : { before }) });
     if (!page.ok) return page;
-    // An older daemon knows no `before`, and answers the first page again.
+    // An older daemon ignores `before` and returns the first page again.
     const older = page.value.entries.filter(({ sequence }) => before === undefined || sequence < before);
     entries.push(...older);
     if (older.length < PAGE_ENTRIES || pages === PAGES_LIMIT || happeningsOf(entries).length >= lines) {

@@ -4,10 +4,10 @@ import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { fit, table } from '../render/table.ts';
 
-/** Longest body that is shown on its line; --json has it whole. */
+/** The longest body shown on a line. --json has the full body. */
 const BODY_CHARACTERS = 160;
 
-/** A long command is cut here; --full has more of it. */
+/** A longer command is truncated. --full shows more of it. */
 const WHAT_COLUMNS = 48;
 
 /** One line for each thing that happened, oldest first. */
@@ -19,7 +19,7 @@ export function renderHappenings(happenings: readonly Happening[], style: Style)
     style.bold(fit(printable(what), WHAT_COLUMNS)),
     printable(who),
     printable(outcome),
-    // The id is what inspect and cancel take; of what went well nobody needs it.
+    // `inspect` and `cancel` take this id. It is omitted for successful transactions.
     [printable(why), transaction === null || WELL.has(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
   ]);
   const head = ['when (UTC)', 'target', 'what', 'who', 'outcome', 'why'].map((word) => style.dim(word));
@@ -42,7 +42,7 @@ export const renderHistory = ({ entries }: History, style: Style): string[] =>
       ]),
   );
 
-/** What is looked for first stands first; an id that every line of a transaction repeats stands last. */
+/** The most useful fields come first. The id that repeats on every line of a transaction comes last. */
 const RANKS: Readonly<Record<string, number>> = { outcome: -3, phase: -2, refusal: -1, note: -1, transaction: 1 };
 const rankOf = ([key]: readonly [string, unknown]): number => RANKS[key] ?? 0;
 
@@ -56,7 +56,7 @@ function bodyOf({ subject, body }: HistoryEntryAnswer): string {
   return text.length > BODY_CHARACTERS ? `${text.slice(0, BODY_CHARACTERS)}…` : text;
 }
 
-/** A refusal by its code, everything else as it stands. */
+/** Shows a refusal by its code, and every other value unchanged. */
 function wordOf(value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value);
   return 'code' in value && typeof value.code === 'string' ? value.code : JSON.stringify(value);

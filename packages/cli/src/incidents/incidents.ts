@@ -6,7 +6,7 @@ export interface IncidentsOptions extends CommonOptions {
   readonly all?: boolean;
 }
 
-/** `idunn incidents [TARGET]`: what a person should look at, open now; with `--all` also what is over. */
+/** `idunn incidents [TARGET]`: lists the open incidents. With `--all`, also the closed ones. */
 export async function incidents(
   environment: Environment,
   subject: string | undefined,

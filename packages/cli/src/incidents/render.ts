@@ -2,7 +2,7 @@ import type { Incidents } from '@idunn/client';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
-/** Each open incident with what to do, after those that are over, a line each; one line when there is none. */
+/** One line for each closed incident, then each open incident with its remedy. A single line if there are none. */
 export function renderIncidents({ incidents }: Incidents, style: Style): string[] {
   const signs = signsOf(style);
   if (incidents.length === 0) return [style.good(`${signs.yes} no incident is open`)];

@@ -11,7 +11,10 @@ export interface Difference {
 const CONTEXT_LINES = 2;
 const SIGNS = { 1: '-', 0: ' ', [-1]: '+' } as const;
 
-/** `null` where there is no file. One that cannot be read counts as empty, so it is never replaced unasked. */
+/**
+ * Returns `null` if the file does not exist. An unreadable file counts as empty, so it is never replaced without
+ * asking.
+ */
 export const textAt = (path: string): Promise<string | null> =>
   readFile(path, 'utf8').then(
     (text) => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'),
@@ -50,13 +53,13 @@ const textsOf = (table: string, key: string): readonly string[] => {
 export const targetIn = (recipe: string | null): string | null =>
   textsOf(recipe ?? '', 'target').find((name) => /^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) ?? null;
 
-/** The origin and the ref that a binding admits, as one text to compare. */
+/** The origin and the ref that a binding admits, as one string for comparison. */
 export const admittedIn = (binding: string): string =>
   ['origin', 'ref'].flatMap((key) => textsOf(tableOf(binding, 'source'), key)).join(' ');
 
 /**
- * What a binding decided that the repository cannot show: address, users, the state's place and the oldest commit.
- * A second run keeps these. Empty for no binding, and for one of another repository.
+ * The decisions in a binding that the repository cannot show: address, users, state location and oldest commit. A
+ * second run keeps them. Empty without a binding, or for another repository's binding.
  */
 export function decidedIn(
   binding: string | null,

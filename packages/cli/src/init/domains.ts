@@ -8,7 +8,7 @@ const TABLE = [
   '# contact = "you@example.org"',
 ];
 
-/** What a certificate needs beyond the binding. Only a person can agree to an authority's terms. */
+/** What a certificate needs besides the binding. Only a person can agree to an authority's terms. */
 export function domainDoubts(domains: readonly string[], lacksAuthority: boolean, fleet: string): readonly Doubt[] {
   if (domains.length === 0) return [];
   const authority = {

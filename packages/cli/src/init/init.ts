@@ -49,7 +49,10 @@ export interface InitOptions extends CommonOptions {
   readonly overwrite?: boolean;
 }
 
-/** `idunn init [-- WORDS]`: writes a recipe and a binding for a repository, says what it guessed, and checks both. */
+/**
+ * `idunn init [-- WORDS]`: writes a recipe and a binding for a repository, prints what it guessed, and checks both
+ * files.
+ */
 export async function init(environment: Environment, words: readonly string[], options: InitOptions): Promise<number> {
   const answer = await initialise(environment, words, options);
   if (!answer.ok) return refuse(environment, options.json ?? false, answer.refusal);
@@ -85,7 +88,7 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
-  // Whoever ran sudo in a work tree of their own has to edit and check out its new files.
+  // A user who ran sudo in their own work tree must be able to edit and check out the new files.
   const caller = sudoCaller(environment);
   const owned = caller !== null && (await stat(directory)).uid === caller.uid ? { owner: caller } : {};
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
@@ -118,11 +121,11 @@ export interface ProposalPlace {
   readonly fleet: FleetPlacement & BindingResources;
   /** The daemon runs as root, so the program gets users of its own. */
   readonly createsUsers: boolean;
-  /** What to do about files that differ from the proposal; `show` refuses too. Left out: refuse. */
+  /** What to do about files that differ from the proposal. `show` also refuses. Defaults to `refuse`. */
   readonly again?: 'overwrite' | 'show' | 'refuse';
   /** Its stores are copied in later. */
   readonly isAdopted?: boolean;
-  /** Who gets the files in the work tree, where that is not the one who writes them. */
+  /** The owner for the files in the work tree, if that is not the user who writes them. */
   readonly owner?: { readonly uid: number; readonly gid: number };
 }
 
@@ -171,9 +174,9 @@ export async function writeProposal(
   const created =
     createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
   if (!created.ok) return created;
-  // Users that are only proposed cannot be looked up.
+  // Users that are only proposed do not exist yet, so they cannot be looked up.
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
-  // Without them, a migration would be refused as root's.
+  // Without those users, a migration would be refused because it would run as root.
   const asked = written.value || users.length === 0 ? recipe : withoutMigrations(recipe);
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.directory, text: fleet.text },
@@ -234,11 +237,11 @@ const wishesOf = (
   start: words,
 });
 
-/** Somebody at a terminal is asked once, and only when the repository does not show it. */
+/** On a terminal, asks once for the start command, and only if the repository does not show it. */
 async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
   const proposed = proposeAny(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
-  // Any other refusal names a fault, which no command mends.
+  // Any other refusal is a fault that a start command cannot fix.
   if (proposed.refusal.reason !== NO_START) return proposed;
   const said = await environment.ask(
     'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
@@ -251,13 +254,13 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
   return start.length === 0 ? proposed : propose(facts, { ...wishes, start });
 }
 
-/** A file that is there is replaced. Git has the recipe's earlier text; the binding's stays beside it. */
+/** Replaces existing files. Git has the recipe's previous text, and the binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
   stores: readonly Store[],
   { directory, owner, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
-  // A recipe that was written without its binding would refuse the next try.
+  // Check first, because a recipe written without its binding would make the next attempt fail.
   const bindings = join(fleet, 'bindings');
   if (await isClosed(bindings)) {
     return declined(
@@ -273,7 +276,7 @@ async function write(
       else await writeOnce(path, text, isInTree ? owner : undefined);
     }
     if (stores.length > 0) await makeOwnDirectory(stateRoot);
-    // A program expects the directory that it is told to write in.
+    // A program expects its configured data directory to exist.
     const directories = isAdopted === true ? [] : stores.filter(({ kind }) => kind === 'files');
     for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
     return answered(true);
@@ -322,5 +325,5 @@ async function daemonAnswers(environment: Environment, fleet: string): Promise<b
   return directories.ok && (await createClient(operatorSocket(directories.value)).version()).ok;
 }
 
-/** A word as it can be pasted into a shell, which only people use. */
+/** Quotes a word for pasting into a shell. Idunn itself never runs it through one. */
 const pasted = (word: string): string => (/^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

@@ -5,7 +5,7 @@ interface Findings {
   readonly doubts: readonly Doubt[];
 }
 
-/** What `init` says about a program's own user, and about each path that this user cannot reach. */
+/** The findings of `init` about a program's own user, and about each path that this user cannot reach. */
 export async function ownUserFindings(
   users: readonly string[],
   proposal: AnyProposal,

@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { plural } from '../render/words.ts';
 import type { Difference } from './again.ts';
 
-/** What `idunn init` did and what it rests on. */
+/** What `idunn init` did, and the evidence for it. */
 export interface InitReport {
   readonly target: string;
   readonly kind: AnyProposal['kind'];
@@ -14,9 +14,9 @@ export interface InitReport {
   /** False when the files were only printed. */
   readonly written: boolean;
   readonly files: readonly { readonly path: string; readonly text: string }[];
-  /** Of the files that existed. With `written`, they were replaced. */
+  /** Differences from the files that already existed. If `written` is set, those files were replaced. */
   readonly differences?: readonly Difference[];
-  /** The files that already held their text. */
+  /** The files that already had the proposed text. */
   readonly unchanged?: readonly string[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
@@ -26,7 +26,7 @@ export interface InitReport {
   readonly next: readonly string[];
 }
 
-/** For a person: files, guesses with their evidence, doubts with what to do, and the next commands. */
+/** The human-readable report: files, guesses with their evidence, doubts with their remedies, and the next commands. */
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
   const { written, files, guesses, doubts, faults, state, next, differences = [], unchanged = [] } = report;

@@ -65,7 +65,7 @@ async function follow(
     }
     if (last !== undefined && job.current.attempt > attempt) say(`${asked.job} ${endedText(last)}; it is made up.`);
     attempt = job.current.attempt;
-    // Nothing runs while the target is down, however long that is.
+    // Stop waiting if the target is down, because no job runs until it is up again.
     if (job.nextAt === null || environment.nowMs() >= untilMs) return { ok: true, value: asked };
     await pause(environment, POLL_MS);
   }

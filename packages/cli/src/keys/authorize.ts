@@ -39,7 +39,7 @@ export interface AuthorizeOptions extends CommonOptions {
   readonly list?: boolean;
 }
 
-/** `idunn authorize TARGET`: signs that a commit may be deployed, and has the daemon keep it. */
+/** `idunn authorize TARGET`: signs an authorization to deploy a commit, and stores it in the daemon. */
 export async function authorize(environment: Environment, target: string, options: AuthorizeOptions): Promise<number> {
   const json = options.json ?? false;
   const wrong = wrongWords(options);
@@ -115,7 +115,7 @@ function signed(
 
 const buildOf = (text: string | undefined): Digest | null => (text !== undefined && isDigest(text) ? text : null);
 
-/** The key's own file where none is named: beside the fleet's configuration of this user. */
+/** The default key file, in this user's Idunn configuration directory. */
 export const defaultKeyFile = (environment: Environment, name = 'authorizer'): string =>
   join(environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config'), 'idunn', name);
 
@@ -125,7 +125,7 @@ async function signingKey(environment: Environment, options: AuthorizeOptions): 
   return key.ok ? answered(key.value.signingKey) : { ok: false, refusal: plain(key.refusal) };
 }
 
-/** A refusal of a key file as one of the command's own. */
+/** Converts a refusal about a key file into the command's refusal format. */
 export const plain = ({ code, reason, remedy }: Refusal): RefusalAnswer => ({ code, reason, remedy });
 
 type SentEnvelope = AuthorizationRequest['envelope'];

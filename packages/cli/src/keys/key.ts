@@ -24,7 +24,7 @@ export async function listKeys(environment: Environment, options: CommonOptions)
   );
 }
 
-/** `idunn key show NAME`. The private half is never shown: it is a file that only its owner reads. */
+/** `idunn key show NAME`. The private half is never shown. It is a file that only its owner can read. */
 export async function showKey(environment: Environment, name: string, options: CommonOptions): Promise<number> {
   if (/^(?:\.{0,2}|~)\//.test(name)) return showKeyFile(environment, name, options);
   const opened = await openContext(environment, options);
@@ -41,14 +41,14 @@ export async function showKey(environment: Environment, name: string, options: C
   return show(opened.value, Promise.resolve(found), keyLines);
 }
 
-/** `idunn key create TARGET`: the service signer of a target, ahead of its first `up`. */
+/** `idunn key create TARGET`: creates a target's service signer before its first `up`. */
 export async function createKey(environment: Environment, target: string, options: CommonOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   return show(opened.value, opened.value.client.createKey(target), keyLines);
 }
 
-/** The public half of a key that a person keeps. */
+/** Shows the public half of a personal key. */
 async function showKeyFile(environment: Environment, file: string, options: CommonOptions): Promise<number> {
   const record = await loadKeyRecord(keyRecordPath(file));
   return record.ok
@@ -56,7 +56,7 @@ async function showKeyFile(environment: Environment, file: string, options: Comm
     : refuse(environment, options.json ?? false, plain(record.refusal));
 }
 
-/** `idunn key authorizer|publisher [FILE]`: a key that a person keeps. The daemon never sees its private half. */
+/** `idunn key authorizer|publisher [FILE]`: creates a personal key. The daemon never sees its private half. */
 export async function createPersonalKey(
   environment: Environment,
   role: 'authorizer' | 'publisher',
@@ -104,8 +104,8 @@ const keyLines = ({ name, purpose, keyId, publicKey, createdAt, builder }: KeyAn
 ];
 
 /**
- * `idunn key rotate TARGET`: a new service signer, and the deployment of what runs already that brings it into service.
- * Repeated after whatever went wrong it goes on from there.
+ * `idunn key rotate TARGET`: creates a new service signer, then redeploys the running commit to put it into use. After
+ * a failure, repeating the command continues from where it stopped.
  */
 export async function rotateKey(environment: Environment, target: string, options: OperationOptions): Promise<number> {
   const opened = await openContext(environment, options);

@@ -1,7 +1,7 @@
 import type { AuthorizationAnswer } from '@idunn/client';
 import { table } from '../render/table.ts';
 
-/** One word of an authorizer. */
+/** The lines that show one authorization. */
 export const authorizationLines = (one: AuthorizationAnswer): string[] =>
   table([
     ['authorized', one.repeated ? `${one.target}, as before` : one.target],

@@ -3,7 +3,7 @@ import { loadKeyFile, type Outcome, ok, randomIds, refusal, refused, systemClock
 import type { FleetPlace, ReleaseOperations } from '@idunn/ladder';
 import type { Environment } from '../edge/environment.ts';
 
-/** Operations over a fleet of this machine, by its directory; the driver is loaded when a slot is one. */
+/** Operations on a local fleet, given its directory. The driver is loaded only when a slot is a fleet. */
 export async function operateFleet(
   environment: Environment,
   { fleet, authorizer }: FleetPlace,

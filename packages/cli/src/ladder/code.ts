@@ -21,7 +21,7 @@ export interface PromoteOptions extends RolloutOptions {
   readonly allowSkip?: boolean;
 }
 
-/** `idunn ladder rollout SLOT`: one workload of a slot to a named release. */
+/** `idunn ladder rollout SLOT`: rolls one workload of a slot out to a named release. */
 export const rolloutTo = (
   environment: Environment,
   name: string,
@@ -38,7 +38,7 @@ export const rolloutTo = (
     return operations.ok ? roll(context, operations.value, clearance.value, plan) : operations;
   });
 
-/** `idunn ladder promote FROM TO`: what runs in one slot becomes what runs in the next. */
+/** `idunn ladder promote FROM TO`: rolls the release that runs in one slot out to the next. */
 export const promote = (environment: Environment, from: string, to: string, options: PromoteOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const { guard, say } = context;
@@ -111,10 +111,7 @@ const planOf = (slot: Slot, { workload, deadline }: RolloutOptions, release: str
   deadlineMs: deadline * 1_000,
 });
 
-/**
- * The plan of a change, printed. What the guard would refuse is said beside it: whoever only looks at a plan needs no
- * key.
- */
+/** Prints the plan of a change, along with any refusal that the guard would give. Viewing a plan needs no key. */
 export function dryRun(
   plan: string,
   { guard, say }: Pick<LadderContext, 'guard' | 'say'>,

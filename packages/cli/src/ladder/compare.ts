@@ -6,7 +6,10 @@ import { table } from '../render/table.ts';
 import { type LadderOptions, withLadder } from './context.ts';
 import { discardSentence } from './discard.ts';
 
-/** `idunn ladder compare FROM TO`: what runs in both, with its charts, and what copying the data down would lose. */
+/**
+ * `idunn ladder compare FROM TO`: shows what runs in both slots, their charts, and what copying the data down would
+ * lose.
+ */
 export const compare = (environment: Environment, from: string, to: string, options: LadderOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const { guard, open } = context;
@@ -64,7 +67,10 @@ function markText(mark: Marked): string {
 
 type Charts = Outcome<readonly InstalledChart[]>;
 
-/** Charts side by side, as a row for each and as sentences. Values may be secret: it is told where they differ. */
+/**
+ * Compares charts, as table rows and as sentences. Values may be secret, so only the paths at which they differ are
+ * shown.
+ */
 async function driftOf(
   from: Charts,
   to: Charts,

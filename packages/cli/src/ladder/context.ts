@@ -30,7 +30,7 @@ export interface LadderOptions extends CommonOptions {
   readonly trustedOnly?: boolean;
 }
 
-/** A command of the ladder and its surroundings. */
+/** The context of a ladder command. */
 export interface LadderContext {
   readonly environment: Environment;
   readonly json: boolean;
@@ -38,20 +38,20 @@ export interface LadderContext {
   readonly open: OpenLadder;
   readonly guard: Guard;
   readonly auditing: Auditing;
-  /** Operations over what runs the slot; every change asks for its clearance and is written down. */
+  /** Operations on the system that runs the slot. Every change needs a clearance and is recorded in the audit log. */
   readonly operations: (slot: Slot) => Promise<Outcome<ReleaseOperations>>;
-  /** A line of progress, where people look. */
+  /** Prints a progress line for the user. */
   readonly say: (line: string) => void;
 }
 
-/** What a command came to: what it prints, and the exit code where it is not 0. */
+/** A command's result: its output, and its exit code if that is not 0. */
 export interface CommandOutput {
   readonly lines: readonly string[];
   readonly value: object;
   readonly exit?: number;
 }
 
-/** Runs one command of the ladder: opens its files, answers or refuses, and closes the log. */
+/** Runs one ladder command: opens its files, prints the result or refusal, and closes the log. */
 export async function withLadder(
   environment: Environment,
   options: LadderOptions,
@@ -100,7 +100,7 @@ export async function withLadder(
   }
 }
 
-/** Runs a command that needs no ladder: one over a bundle by its file. */
+/** Runs a command that needs no ladder, such as one on a bundle file. */
 export const answer = async (
   environment: Environment,
   options: CommonOptions,
@@ -115,7 +115,7 @@ function told(environment: Environment, json: boolean, answered: Outcome<Command
   return exit;
 }
 
-/** A kubeconfig names programs to run, and a root daemon asks for this look. */
+/** Checks that the paths are trusted. A kubeconfig names programs to run, so a root daemon requests this check. */
 async function trust(paths: readonly string[]): Promise<Outcome<null>> {
   const untrusted = await new PathTrust().checkAll(paths);
   if (untrusted === null) return ok(null);
@@ -123,7 +123,7 @@ async function trust(paths: readonly string[]): Promise<Outcome<null>> {
   return refused(refusal('fleet-untrusted', `${untrusted.path} is not read: ${untrusted.because}.`, { remedy }));
 }
 
-/** The API server that a cluster names to its pods. */
+/** The API server that a cluster advertises to its pods. */
 function ownClusterOf(environment: Environment): { readonly ownCluster?: string } {
   const host = environment.variable('KUBERNETES_SERVICE_HOST');
   const port = environment.variable('KUBERNETES_SERVICE_PORT') ?? '443';
@@ -142,7 +142,7 @@ function placesOf(environment: Environment, options: LadderOptions, ladder: stri
   return existsSync(beside) ? beside : null;
 }
 
-/** Without a places file there is no log, and what cannot be written down is not done. */
+/** Without a places file there is no audit log, and a change that cannot be recorded is refused. */
 const NO_TRAIL: AuditTrail = {
   append: async () =>
     refused(refusal('place-missing', 'No places file names an audit log, and every change needs one.')),

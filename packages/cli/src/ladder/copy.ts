@@ -26,7 +26,9 @@ export interface CopyOptions extends LadderOptions {
   readonly scratch?: string;
 }
 
-/** `idunn ladder copy FROM TO`: data moves down, and what would act on the world is taken out of the copy. */
+/**
+ * `idunn ladder copy FROM TO`: copies data down, and removes anything from the copy that would affect outside systems.
+ */
 export const copy = (environment: Environment, from: string, to: string, options: CopyOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const { guard, open, say, auditing } = context;
@@ -85,7 +87,7 @@ export interface SealOptions extends LadderOptions {
   readonly scratch?: string;
 }
 
-/** `idunn bundle seal SLOT FILE`. An incomplete capture is sealed as what it is, and ends with 1. */
+/** `idunn bundle seal SLOT FILE`. An incomplete capture is sealed and marked as incomplete, and the exit code is 1. */
 export const sealSlot = (environment: Environment, name: string, file: string, options: SealOptions): Promise<number> =>
   withLadder(environment, options, async ({ guard, open, say }) => {
     const slot = guard.look({ slot: name });
@@ -126,7 +128,7 @@ async function sealed(
   return ok({ lines, value: made.value, exit });
 }
 
-/** `idunn bundle verify FILE`: intact, and whole? Two questions, both answered. */
+/** `idunn bundle verify FILE`: reports separately whether the bundle is intact and whether it is complete. */
 export const verifyBundle = (environment: Environment, file: string, options: LadderOptions): Promise<number> =>
   answer(environment, options, async () => {
     const bytes = meter(environment, 'read');
@@ -170,7 +172,7 @@ export const unsealBundle = (
     return ok({ lines, value: { schema: 'idunn.bundle-unseal/v1', ...made.value } });
   });
 
-/** `idunn bundle show FILE`: its manifest; the archive is not read. */
+/** `idunn bundle show FILE`: prints its manifest without reading the archive. */
 export const showBundle = (environment: Environment, file: string, options: LadderOptions): Promise<number> =>
   answer(environment, options, async () => {
     const manifest = await loadManifest(resolve(environment.directory, file));

@@ -16,7 +16,7 @@ export function discardSentence(discard: Discard, to: string): string {
   }
 }
 
-/** Whatever is not a proven nothing is typed by a person: the slot's own name, or `--confirm` with it. */
+/** Unless nothing is provably lost, the user must type the slot's name or pass it with `--confirm`. */
 export async function confirmDiscard(
   { environment, say }: LadderContext,
   to: Slot,
@@ -33,7 +33,9 @@ export async function confirmDiscard(
   );
 }
 
-/** What was written between the answer and the standstill is not lost unseen: the copy is refused then. */
+/**
+ * Refuses the copy if data was written between the confirmation and the slot's stop, so that nothing is lost unnoticed.
+ */
 export function stillAgreed(to: Slot, agreed: Discard, now: Discard): Outcome<void> {
   if (!requiresConfirmation(now) || canonicalJson({ ...now }) === canonicalJson({ ...agreed })) return ok(undefined);
   const reason = `${to.name} changed while the copy was made: ${discardSentence(now, to.name)}`;

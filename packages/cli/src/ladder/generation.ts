@@ -43,7 +43,7 @@ export const sleep = (environment: Environment, name: string, options: StepOptio
 export const wake = (environment: Environment, name: string, options: StepOptions): Promise<number> =>
   planned(environment, name, options, (slot) => ok(wakePlan(slot, options.namespace ?? slot.namespace)));
 
-/** `idunn ladder switch SLOT TO`: the host of a slot leads to another of its generations. */
+/** `idunn ladder switch SLOT TO`: points a slot's host at another of its generations. */
 export const switchTo = (environment: Environment, name: string, to: string, options: SwitchOptions): Promise<number> =>
   planned(environment, name, options, async (slot, context) => {
     const from = await leadsTo(context, slot, options);
@@ -52,8 +52,8 @@ export const switchTo = (environment: Environment, name: string, to: string, opt
   });
 
 /**
- * `idunn ladder raise SLOT`: a new generation, phase by phase from a directory of manifests `PHASE.yaml`; the last
- * thing is the switch of the host. A phase without a file is passed over and said.
+ * `idunn ladder raise SLOT`: creates a new generation phase by phase from a directory of `PHASE.yaml` manifests, then
+ * switches the host. A phase without a file is skipped and reported.
  */
 export const raise = (environment: Environment, name: string, options: RaiseOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
@@ -86,7 +86,10 @@ export const raise = (environment: Environment, name: string, options: RaiseOpti
     return carryOut(context, operations.value, clearance.value, switching, options);
   });
 
-/** Every file of the directory, before anything is changed: a misspelt one would be a phase that is left out unseen. */
+/**
+ * Reads every file of the directory before anything changes. Otherwise a misspelled file name would silently skip a
+ * phase.
+ */
 function readPhases(directory: string): Outcome<ReadonlyMap<string, string>> {
   const phases = RAISE_PHASES.filter((phase) => phase !== 'namespace');
   const texts = new Map<string, string>();
@@ -121,8 +124,8 @@ async function climb(
   clearance: Clearance,
   { phase, namespace, text }: { readonly phase: string; readonly namespace: string; readonly text: string | null },
 ): Promise<Outcome<void>> {
-  // The namespace is named by the generation and by nothing else; whatever names none is put into it. Rights within
-  // it need it to be there.
+  // Only the generation names the namespace, and resources without a namespace go into it. The namespace must exist
+  // before access rights are applied in it.
   if (phase === 'namespace' || (phase === 'access' && text !== null)) {
     const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     const made = await operations.apply(clearance, { namespace, source: { kind: 'manifests', documents: [manifest] } });
@@ -133,7 +136,7 @@ async function climb(
   return operations.apply(clearance, { namespace, source: { kind: 'manifests', documents: [text] } });
 }
 
-/** Where the host leads now; a dry run reads nothing and shows the plan as from nowhere. */
+/** The namespace that the host points to now. A dry run reads nothing and returns `null`. */
 async function leadsTo(context: LadderContext, slot: Slot, options: SwitchOptions): Promise<Outcome<string | null>> {
   if (options.dryRun === true) return ok(null);
   const operations = await context.operations(slot);

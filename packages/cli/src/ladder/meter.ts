@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 
 const STEP_MS = 500;
 
-/** Bytes and rate of one long piece of work: redrawn on a terminal, nothing elsewhere but the last word. */
+/** Shows the bytes and rate of a long operation. Redrawn on a terminal. Elsewhere only the final line is printed. */
 export interface Meter {
   readonly progress: Progress;
   end(): void;
@@ -26,13 +26,13 @@ export function meter(environment: Environment, what: string): Meter {
     },
     end() {
       stop();
-      // What was refused at once has no rate.
+      // Work that was refused immediately has no rate.
       err.write(`${err.terminal ? '\r\u001b[K' : ''}${bytes === 0 ? '' : `${line()}\n`}`);
     },
   };
 }
 
-/** Bytes and rate of what fills a directory, by looking at it: for work that does not tell how far it is. */
+/** Shows the bytes and rate at which a directory fills, by polling it. For work that reports no progress. */
 export async function metered<T>(
   environment: Environment,
   what: string,

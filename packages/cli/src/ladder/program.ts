@@ -14,7 +14,10 @@ const FILES = `
 The ladder file is --ladder, else IDUNN_LADDER, else ladder.yaml here; the places file is --places, else places.yaml
 beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GUARDED=1 in the environment.`;
 
-/** Every command that reads the two files takes them; one that changes something takes its key and its dry run too. */
+/**
+ * Options for every command that reads the two files. Commands that change something also get `--dry-run` and
+ * `--allow-guarded`.
+ */
 const reading = (command: Command): Command =>
   command
     .option('--ladder <file>', 'the ladder file')

@@ -14,7 +14,7 @@ import { table } from '../render/table.ts';
 import { type LadderOptions, withLadder } from './context.ts';
 import { graphLines } from './render.ts';
 
-/** `idunn ladder check`: reads the files and says what they come to. */
+/** `idunn ladder check`: reads the ladder's files and summarizes them. */
 export const check = (environment: Environment, options: LadderOptions): Promise<number> =>
   withLadder(environment, options, async ({ open, style }) => {
     const { ladder, demotions } = open.registry;
@@ -31,7 +31,7 @@ export const check = (environment: Environment, options: LadderOptions): Promise
     return ok({ lines, value: { ...value, baseline: open.hasBaseline } });
   });
 
-/** `idunn ladder show`: every slot with what the file says of it. */
+/** `idunn ladder show`: lists every slot with its settings from the file. */
 export const show = (environment: Environment, options: LadderOptions): Promise<number> =>
   withLadder(environment, options, async ({ open }) => {
     const { ladder } = open.registry;
@@ -55,7 +55,7 @@ export interface GraphOptions extends LadderOptions {
   readonly observe?: boolean;
 }
 
-/** `idunn ladder graph`: the ladder as a viewer gets it; with `--observe` each slot is looked at. */
+/** `idunn ladder graph`: prints the ladder as a viewer receives it. With `--observe`, also checks each slot. */
 export const graph = (environment: Environment, options: GraphOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const { registry } = context.open;
@@ -73,7 +73,7 @@ export const graph = (environment: Environment, options: GraphOptions): Promise<
     return ok({ lines: graphLines(drawn, context.style), value: drawn });
   });
 
-/** A slot is green when all that runs in it is rolled out; nothing that runs in it is no health (I10). */
+/** A slot is green when all of its workloads are rolled out. An empty slot does not count as healthy (I10). */
 async function observed(operations: ReleaseOperations, slot: Slot, observedAtMs: number): Promise<Observation> {
   const workloads = await operations.workloads({ namespace: slot.namespace });
   if (!workloads.ok)
@@ -92,10 +92,10 @@ async function observed(operations: ReleaseOperations, slot: Slot, observedAtMs:
   return observation.green({ observedAtMs, revision });
 }
 
-/** How long one workload is looked at. */
+/** How long to observe one workload. */
 const LOOK_MS = 2_000;
 
-/** `idunn ladder generations SLOT`: its namespaces, the newest first, and where its hosts lead. */
+/** `idunn ladder generations SLOT`: lists its namespaces, newest first, and where its hosts point. */
 export const generations = (environment: Environment, name: string, options: LadderOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const slot = context.guard.look({ slot: name });

@@ -3,7 +3,9 @@ import { EXIT } from '../exit.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** The graph for people: a rung a line, lowest first, with what was seen of it. Each state has a sign and a word. */
+/**
+ * The human-readable graph: one rung per line, lowest first, with its observed state. Each state has a sign and a word.
+ */
 export function graphLines({ nodes, notes }: Topology, style: Style): readonly string[] {
   const signs = signsOf(style);
   const rows = nodes
@@ -23,7 +25,7 @@ export function graphLines({ nodes, notes }: Topology, style: Style): readonly s
   return [...table(rows), ...notes.map((note) => style.bad(note))];
 }
 
-/** The one sentence that a rollout ends with, and its exit code: rolled back is an outcome of its own (F18). */
+/** The closing sentence of a rollout, and its exit code. A rollback is a separate outcome (F18). */
 export function rolloutEnd(outcome: RolloutOutcome, what: string): { readonly line: string; readonly exit: number } {
   switch (outcome.kind) {
     case 'promoted':

@@ -4,12 +4,12 @@ import { join, resolve } from 'node:path';
 import { removeTree } from '@idunn/ladder';
 import type { Environment } from '../edge/environment.ts';
 
-/** Runs what may not be left half done; whoever interrupts meanwhile is told what comes first. */
+/** Runs work that must not be left half done. On an interrupt, tells the user what must finish first. */
 export type Uninterrupted = <T>(first: string, work: () => Promise<T>) => Promise<T>;
 
 /**
- * Works in a directory of its own, beneath `root` where one is named, that is gone afterwards whatever happened: also
- * when a person interrupts, who gets the prompt back at once.
+ * Runs `work` in a temporary directory, under `root` if given. The directory is always removed afterwards. An interrupt
+ * removes it too, and exits immediately.
  */
 export async function inScratch<T>(
   environment: Environment,

@@ -17,7 +17,7 @@ export interface LogsOptions extends CommonOptions {
 }
 
 const LINES_DEFAULT = 100;
-/** The cause of a failure is often at the top, so these are shown whole. */
+/** The cause of a failure is often at the top, so these logs are shown in full. */
 const SHOWN_WHOLE: ReadonlySet<string | undefined> = new Set(['build', 'rehearsal']);
 /** A line that may be older than `--since` by less than this is not worth a note. */
 const PRECISION_MS = 1_000;
@@ -68,7 +68,7 @@ export async function logs(environment: Environment, target: string, options: Lo
   }
 }
 
-/** The lines that match; of those before the end marker, only the last `lines`. */
+/** Yields the matching lines. Of those before the end marker, yields only the last `lines`. */
 async function* chosen(
   entries: AsyncIterable<LogLine | LogEnd>,
   grep: RegExp | undefined,

@@ -7,7 +7,7 @@ import { EXIT } from '../exit.ts';
 import { plain } from '../keys/authorize.ts';
 import { printJson, printLines } from '../render/print.ts';
 
-/** `idunn machine agent DIRECTORY`. It needs no fleet and no daemon, and the folder holds nothing of either. */
+/** `idunn machine agent DIRECTORY`. It needs no fleet and no daemon, and the folder contains nothing from either. */
 export async function machineAgent(environment: Environment, named: string, options: CommonOptions): Promise<number> {
   const directory = resolve(environment.directory, named);
   const written = await writeAgentFolder(directory).catch((error: unknown): Outcome<never> => {

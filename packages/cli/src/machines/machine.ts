@@ -25,7 +25,7 @@ export async function machineList(environment: Environment, options: CommonOptio
   return show(opened.value, client.machines(), (value) => renderMachineList(value, environment.nowMs(), style));
 }
 
-/** `idunn machine remove NAME`. A false `--destroyed` makes two writers, so the name is confirmed first. */
+/** `idunn machine remove NAME`. A mistaken `--destroyed` causes two writers, so the name is confirmed first. */
 export async function machineRemove(environment: Environment, name: string, options: MachineOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -34,7 +34,7 @@ export async function machineRemove(environment: Environment, name: string, opti
   if (destroyed) {
     const listed = await client.machines();
     if (!listed.ok) return refuse(environment, json, listed.refusal);
-    // The daemon refuses a name that it does not know, so nobody need confirm that.
+    // The daemon refuses an unknown name, so that needs no confirmation.
     const machine = listed.value.machines.find((one) => one.name === name);
     if (machine !== undefined) {
       const warning = destroyedWarning(machine, environment.nowMs());

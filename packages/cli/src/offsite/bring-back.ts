@@ -11,7 +11,7 @@ import { ago, dateTimeOf } from '../render/words.ts';
 type Result = OffsiteRestore['targets'][number];
 type Fetch = (backup: StoredBackup) => Promise<Answer<string>>;
 
-/** One target that fails keeps no other back. */
+/** A target that fails does not block the others. */
 export async function bringBack(context: Context, targets: readonly TargetRecovery[], fetch: Fetch): Promise<Result[]> {
   const results = new Map<string, Result>();
   let waiting: TargetRecovery[] = [];
@@ -20,7 +20,8 @@ export async function bringBack(context: Context, targets: readonly TargetRecove
     results.set(one.target, { target: one.target, ...result });
     if (isReady) waiting.push(one);
   }
-  // An ordinary `up` would start a provider too, even one whose data has not come back. So each waits for its own turn.
+  // An ordinary `up` would also start a provider, even one whose data is not restored yet. So each target waits for its
+  // turn.
   for (let before = Number.POSITIVE_INFINITY; waiting.length < before; ) {
     before = waiting.length;
     const later: TargetRecovery[] = [];
@@ -80,7 +81,7 @@ async function prepare(
     isReady: wasUp,
   };
   if (state === null) return ready;
-  // A disk that outlived the machine is newer than any backup. An old snapshot of it looks the same.
+  // A disk that survived the machine is newer than any backup. An old snapshot of it looks the same.
   if (state.isClaimed) {
     const skipped = state.backup === null ? [] : skippedNote(state.backup, environment.nowMs());
     const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];

@@ -1,4 +1,4 @@
-// What the commands that are given a bucket share.
+// Options shared by the commands that take a bucket.
 import { resolve } from 'node:path';
 import { type Answer, answered, type OffsiteInitRequest } from '@idunn/client';
 import { decline } from '@idunn/install/system';
@@ -13,7 +13,7 @@ export interface CredentialOptions {
 
 const INPUT_LIMIT_BYTES = 16_000;
 
-/** The daemon does the work, so one is started where none runs. */
+/** The daemon does the work, so this starts one if none is running. */
 export async function withDaemon(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return opened;
@@ -25,7 +25,7 @@ export async function withDaemon(environment: Environment, options: CommonOption
   return started.ok ? opened : started;
 }
 
-/** `hasKey`: the fleet has a key of the bucket, which stays if none is given. */
+/** `hasKey`: the fleet already has a key for the bucket, which is kept if none is given. */
 export async function credentialsOf(
   environment: Environment,
   options: CredentialOptions,
@@ -36,7 +36,7 @@ export async function credentialsOf(
     return answered({ credentials: { file: resolve(environment.directory, options.credentialsFile) } });
   }
   const id = await environment.ask(`The bucket’s access key id${hasKey ? ' (Enter keeps the present key)' : ''}: `);
-  // Without a terminal nobody is asked, and standard input is a credentials file.
+  // Without a terminal there is no prompt, and standard input is a credentials file.
   const given = id === null ? await hidden(environment, '') : id.trim();
   if (given === '') {
     const remedy = 'Run it on a terminal, or add --credentials-file FILE or --instance-role.';

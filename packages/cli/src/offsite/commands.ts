@@ -14,7 +14,7 @@ export interface OffsiteInitOptions extends CommonOptions, CredentialOptions {
   readonly recipient?: readonly string[];
 }
 
-/** `idunn offsite init URL`. Run again, it changes the bucket or its key, and keeps the recipients. */
+/** `idunn offsite init URL`. Running it again changes the bucket or its key, and keeps the recipients. */
 export async function offsiteInit(
   environment: Environment,
   bucket: string,
@@ -47,7 +47,7 @@ export async function offsiteInit(
     const backedUp = context.server === undefined ? [context.located.directory, context.directories.state] : [];
     const placed = await checkKeyPlace(keyFile, backedUp);
     if (!placed.ok) return placed;
-    // No key is made for a bucket that does not work, and nothing is encrypted to a key that is not on disk.
+    // Create no key for a bucket that does not work, and encrypt nothing to a key that is not on disk.
     const tested = await client.initOffsite(request);
     if (!tested.ok && tested.refusal.code !== 'offsite-key-needed') return tested;
     const made = await makeKeyFile(keyFile, bucket.trim());
@@ -75,7 +75,7 @@ export async function offsiteBackup(
   return show(opened.value, client.backUpOffsite(reasonIn(options)), (value) => renderUploaded(value, style));
 }
 
-/** `idunn offsite fetch BACKUP --key FILE`: with or without a daemon. */
+/** `idunn offsite fetch BACKUP --key FILE`: works with or without a daemon. */
 export async function offsiteFetch(
   environment: Environment,
   name: string,

@@ -1,4 +1,4 @@
-// The secret age key is made and read where the command runs. The daemon gets only its public half.
+// The secret age key is created and read where the command runs. The daemon gets only its public half.
 import { readFile, realpath, writeFile } from 'node:fs/promises';
 import { dirname, sep } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
@@ -12,7 +12,7 @@ export interface AgeKeys {
   readonly recipients: readonly string[];
 }
 
-/** The fleet's backup holds these directories, so each backup would hold the key, and no backup may. */
+/** Refuses a key file inside these directories. The fleet's backup includes them, and no backup may hold the key. */
 export async function checkKeyPlace(file: string, directories: readonly string[]): Promise<Answer<null>> {
   const real = (path: string): Promise<string> => realpath(path).catch(() => path);
   const place = `${await real(dirname(file))}${sep}`;
@@ -24,10 +24,10 @@ export async function checkKeyPlace(file: string, directories: readonly string[]
   return answered(null);
 }
 
-/** Reads a file as `age-keygen` writes it. A refusal never holds a byte of it. */
+/** Reads a file in the format of `age-keygen`. A refusal never includes any of its content. */
 export async function readKeyFile(file: string): Promise<Answer<AgeKeys>> {
   const unusable = (because: string): Answer<never> => decline('offsite-key-unusable', `The key file ${because}.`);
-  // Nor its name, which may be the key itself by mistake.
+  // A refusal also omits the file's name, which may be the key itself by mistake.
   const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => error.code ?? 'unknown');
   if (typeof bytes === 'string') return unusable(bytes === 'ENOENT' ? 'does not exist' : `cannot be read: ${bytes}`);
   if (/^(?:age-encryption\.org|-----BEGIN AGE)/.test(bytes.toString('latin1'))) {
@@ -43,7 +43,7 @@ export async function readKeyFile(file: string): Promise<Answer<AgeKeys>> {
   }
 }
 
-/** Writes a new key durably, with the command that needs it. A file that exists is read instead. */
+/** Writes a new key durably, with a comment on the restore command. If the file exists, reads it instead. */
 export async function makeKeyFile(file: string, bucket: string): Promise<Answer<AgeKeys>> {
   if (file.includes('AGE-SECRET-KEY-')) return decline('offsite-key-unusable', '--key takes a file, not the key.');
   const key = await generateX25519Identity();

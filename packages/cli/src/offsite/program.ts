@@ -17,7 +17,7 @@ const withAccess = (command: Command): Command =>
 
 const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
-/** The commands that bring backups to a bucket and back. */
+/** The commands that upload backups to a bucket and restore them. */
 export function offsiteCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const offsite = idunn.command('offsite').description('keep encrypted backups in an S3 bucket, and restore from it');
   withAccess(offsite.command('init').description('test a bucket, make a key, and send all backups there from now on'))

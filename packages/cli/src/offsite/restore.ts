@@ -36,7 +36,10 @@ const IS_IN_USE =
   'For one target’s data, use idunn offsite fetch. If the fleet here has nothing to keep, run idunn fleet down, ' +
   'delete its fleet.toml, and add --confirm with its id.';
 
-/** `idunn offsite restore URL --key FILE`: the fleet, the daemon, then each target. A repeat goes on where it ended. */
+/**
+ * `idunn offsite restore URL --key FILE`: restores the fleet, starts the daemon, then restores each target. A repeat
+ * continues where the last run stopped.
+ */
 export async function offsiteRestore(
   environment: Environment,
   url: string,
@@ -100,7 +103,9 @@ export async function offsiteRestore(
   return isDone ? EXIT.done : EXIT.failed;
 }
 
-/** A credentials file is read here and copied: on a new machine it often lies where it will not stay. */
+/**
+ * The credentials file is read here and its content copied, because on a new machine its location is often temporary.
+ */
 async function namedBucket(
   environment: Environment,
   url: string,
@@ -121,7 +126,7 @@ async function namedBucket(
   );
 }
 
-/** The old machine's key of the bucket may be revoked, or lie in a file that was lost with it. */
+/** The old machine's bucket key may be revoked, or stored in a file that was lost with the machine. */
 async function resumeUploads(
   { client, environment }: Context,
   bucket: NamedBucket,

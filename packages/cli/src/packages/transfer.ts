@@ -14,7 +14,7 @@ export interface PackagePushOptions extends CommonOptions {
   readonly forTenant?: string;
 }
 
-/** Where standard error is no terminal, progress takes a line each time. */
+/** If standard error is not a terminal, each progress update takes a new line. */
 const LINE_EVERY_MS = 5_000;
 
 /** `idunn release push TARGET REPOSITORY[:TAG]`. */
@@ -36,7 +36,7 @@ export async function pullRelease(environment: Environment, name: string, option
 
 const declinedAs = ({ code, reason, remedy }: Refusal): Answer<never> => declined(code, reason, remedy);
 
-/** The publisher's key stays on this side: the daemon packs, and is then given the signatures. */
+/** The publisher's key stays with the client. The daemon packs, and the client then sends it the signatures. */
 async function push(context: Context, target: string, name: string, options: PackagePushOptions) {
   const { environment } = context;
   const at = (path: string): string => resolve(environment.directory, path);

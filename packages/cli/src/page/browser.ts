@@ -8,10 +8,10 @@ import type { Environment } from '../edge/environment.ts';
 /** How long a browser may take to start. */
 const START_LIMIT_MS = 60_000;
 
-/** The program that opens an address where the person sits; `null` if none can. */
+/** The program that opens a URL on the user's desktop. `null` if there is none. */
 export function browserOf(environment: Pick<Environment, 'variable' | 'root' | 'isLinux'>): string | null {
   const given = (name: string): string | null => environment.variable(name) || null;
-  // Only Linux tells whose browser has come for the link.
+  // Only on Linux can Idunn tell which user's browser requested the link.
   if (!environment.isLinux) return null;
   // Under sudo it would be root's browser.
   if (environment.root && given('SUDO_USER') !== null) return null;
@@ -23,14 +23,14 @@ export function browserOf(environment: Pick<Environment, 'variable' | 'root' | '
 function peerUidIn(table: string, { localPort, remotePort }: Pick<Socket, 'localPort' | 'remotePort'>) {
   const at = (port = 0): string => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const rows = table.split('\n').map((row) => row.trim().split(/\s+/));
-  // 01: established. The kernel shows user 0 for a socket that is closed already.
+  // 01 means established. The kernel shows uid 0 for a socket that is already closed.
   const peer = rows.find(([, from, to, state]) => from === at(remotePort) && to === at(localPort) && state === '01');
   return peer === undefined ? null : Number(peer[7]);
 }
 
 /**
- * Sends a browser to the link, and answers whether one came for it. Every user of the machine can read a program's
- * arguments, so the browser gets an address without the secret, which redirects only our own user.
+ * Opens the link in a browser, and returns whether a browser requested it. Every local user can read a program's
+ * arguments, so the browser gets a URL without the secret. That URL redirects only the current user.
  */
 export async function sendBrowser(
   environment: Pick<Environment, 'after' | 'user'>,
@@ -52,7 +52,7 @@ export async function sendBrowser(
   if (signal.aborted) giveUp();
   signal.addEventListener('abort', giveUp, { once: true });
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-  // In a session of its own, so that Ctrl-C here does not end the browser.
+  // Use a separate session, so that Ctrl-C here does not kill the browser.
   const child = spawn(program, [address], { stdio: 'ignore', detached: true });
   child.on('error', giveUp).on('exit', (code) => code === 0 || giveUp());
   child.unref();

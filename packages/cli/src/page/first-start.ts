@@ -7,10 +7,10 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { printLines } from '../render/print.ts';
 
-/** The context of `idunn open`. On this machine it makes a user's first fleet, and starts a daemon that is missing. */
+/** The context of `idunn open`. On the local machine it creates a user's first fleet and starts a missing daemon. */
 export async function openStarted(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   let opened = await openContext(environment, options);
-  // A fleet that was named and is not there is a mistake, and no wish for a new one.
+  // A named fleet that does not exist is a mistake, not a request for a new one.
   if (!opened.ok && opened.refusal.code === 'fleet-not-found' && opened.refusal.reason.startsWith('no fleet:')) {
     if (environment.root) {
       const remedy = 'On a server, run idunn setup and then idunn open. To try Idunn, run idunn open as a plain user.';

@@ -33,7 +33,7 @@ export async function open(environment: Environment, target: string | undefined,
   }
   const { origin, problem } = page.value;
   if (problem !== null) printLines(environment.err, [`${problem.code}: ${problem.reason} A relay takes its place.`]);
-  // A server's loopback is not ours.
+  // A remote server's loopback address is not reachable from here.
   const isDirect = options.port === undefined && origin?.startsWith(server === undefined ? 'http' : 'https') === true;
   const ports = options.port === undefined ? portsFor(located.directory) : [options.port];
   const relay = isDirect ? null : await startRelay(client, ports);
@@ -57,14 +57,14 @@ export async function open(environment: Environment, target: string | undefined,
       printLines(environment.out, [link.value.url]);
       printLines(environment.err, adviceOn(link.value, opened.value, relay !== null));
     }
-    // A link for somebody else is not ours to spend.
+    // Do not use up a link that is meant for another person.
     const browser = json || options.print || options.for !== undefined ? null : browserOf(environment);
     const came = browser === null || (await sendBrowser(environment, browser, link.value.url, stop.signal));
     if (!came && !stop.signal.aborted) printLines(environment.err, [`${browser} opened no browser: use the link.`]);
     if (relay === null) return EXIT.done;
     if (!stop.signal.aborted) await once(stop.signal, 'abort');
     stopListening();
-    // Only to keep the list true: without its relay the session is of no use.
+    // The session is useless without its relay. End it to keep the session list accurate.
     await client.endSessions({ id: link.value.id, reason: 'idunn open has ended' });
     return EXIT.done;
   } finally {
@@ -75,7 +75,7 @@ export async function open(environment: Environment, target: string | undefined,
 
 const minuteOf = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)}`;
 
-/** What a person needs to know beside the link. */
+/** The advice that is printed with the link. */
 export function adviceOn(
   link: PageLink,
   { environment, server }: Pick<Context, 'server'> & { environment: Pick<Environment, 'variable' | 'user' | 'root'> },

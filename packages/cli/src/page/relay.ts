@@ -5,28 +5,34 @@ import { type Answer, answered, type Client, declined, type RefusalAnswer } from
 import { digestBytes } from '@idunn/kernel';
 import { readUpTo } from '../edge/secret-input.ts';
 
-/** Below the ports that a fleet gives its services, and those that Linux gives to clients. */
+/** Below the ports that a fleet assigns to its services, and below Linux's ephemeral ports. */
 const PORTS = { from: 17_000, count: 2_900, tries: 20 };
 const BODY_LIMIT_BYTES = 256 * 1024;
 const CONNECTIONS_LIMIT = 128;
 
-/** All that goes on to the daemon. Nothing in it frames a request or names who asks. */
+/** The only headers that are forwarded to the daemon. None of them frames a request or identifies the requester. */
 const PASSED = /^(?:host|origin|cookie|accept-encoding|content-type|last-event-id|sec-fetch-site|idunn-session-key)$/;
 
 export interface Relay {
   readonly port: number;
-  /** The id of its link. No other session passes: whoever held the port before may have been sent an earlier one. */
+  /**
+   * The id of the relay's link. No other session is accepted, because a previous holder of the port may have received
+   * an earlier one.
+   */
   session: string;
   close(): void;
 }
 
-/** The ports that a relay tries. They follow from the fleet, so the next link also logs in the tabs that are open. */
+/**
+ * The ports that a relay tries. They are derived from the fleet, so the next link also logs in the tabs that are still
+ * open.
+ */
 export function portsFor(fleet: string): readonly number[] {
   const first = PORTS.from + (Number.parseInt(digestBytes(Buffer.from(fleet)).slice(-8), 16) % PORTS.count);
   return Array.from({ length: PORTS.tries }, (_, more) => first + more);
 }
 
-/** Carries the requests of browsers from the first free port of 127.0.0.1 to the daemon. It grants them nothing. */
+/** Forwards browser requests from the first free port of 127.0.0.1 to the daemon. It grants them no rights. */
 export async function startRelay(client: Pick<Client, 'relayPage'>, ports: readonly number[]): Promise<Answer<Relay>> {
   let why = '';
   for (const port of ports) {

@@ -29,7 +29,7 @@ export const subjectName = matching(
   'Expected a target or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
 );
 export const targetOrBatch = (text: string): string => (text.startsWith('batch:') ? text : targetName(text));
-/** Whom a takeover sets aside: an owner, or an activation. */
+/** What a takeover sets aside: an owner or an activation. */
 export const standingName = matching(
   /^(?:act-[\u0021-\u007e]{1,251}|[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9-]{0,62})$/,
   'Expected FLEET/TARGET or an activation (act-…), as idunn up printed it.',
@@ -43,7 +43,7 @@ export const reasonText = (text: string): string => {
   if (line === '' || line.length > 500) throw new InvalidArgumentError('Expected a reason of 1 to 500 characters.');
   return line;
 };
-/** The daemon opens it. An empty word is usually a variable that was not set. */
+/** The daemon opens this path. An empty argument is usually an unset shell variable. */
 export const backupPath = matching(
   /^(?!-?$)/,
   'Expected a path: a backup does not pass through standard input or output.',
@@ -92,7 +92,7 @@ export const replicaCount = wholeNumberWithin(
 );
 export const portNumber = wholeNumberTo(65_535);
 
-/** Several stores may be named, each with the option once. */
+/** Repeat the option to name several stores. */
 export const stores = (text: string, before: readonly Store[] = []): readonly Store[] => {
   const store = storeOf(text);
   if (store === null)
@@ -103,7 +103,7 @@ export const stores = (text: string, before: readonly Store[] = []): readonly St
   return [...before, store];
 };
 
-/** As a binding holds it: in lower case, in ASCII, and without a last dot. */
+/** Normalizes a host name as a binding stores it: lower case, ASCII, and without a trailing dot. */
 export function hostName(text: string): string {
   if (text.includes('*'))
     throw new InvalidArgumentError('A wildcard needs DNS-01, which Idunn does not do; give each name.');

@@ -45,7 +45,7 @@ const placeOf = (command: Command): number =>
 const groupOf = (name: string): string | undefined =>
   Object.keys(HELP_GROUPS).find((heading) => HELP_GROUPS[heading]?.includes(name));
 
-/** Call it once all commands are there: a command that is added later would inherit these settings. */
+/** Call this after all commands are added, because a command added later would inherit these settings. */
 export function groupHelp(idunn: Command): void {
   idunn.addHelpText('after', CLOSING).configureHelp({
     ...idunn.configureHelp(),
@@ -54,7 +54,7 @@ export function groupHelp(idunn: Command): void {
       const sorted = new Help().visibleCommands(command).toSorted((a, b) => placeOf(a) - placeOf(b));
       return sorted.map((one) => one.helpGroup(groupOf(one.name()) ?? 'Other:'));
     },
-    // Commander orders the groups as the commands were added.
+    // By default, Commander orders the groups in the order in which the commands were added.
     groupItems: <T extends Command | Option>(_added: T[], visible: T[], headingOf: (item: T) => string) =>
       Map.groupBy(visible, headingOf),
   });

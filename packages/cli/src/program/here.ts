@@ -2,13 +2,13 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 
-/** Ends the description of an argument that `targetHere` can supply. */
+/** The suffix for the description of an argument that `targetHere` can supply. */
 export const OR_HERE = '(default: the target of the recipe in this repository)';
 
 export const fullName = (command: Command): string =>
   command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
 
-/** The target of a command that names none. Ends the command as a usage error unless there is exactly one. */
+/** Finds the target for a command that names none. Exits with a usage error unless there is exactly one. */
 export async function targetHere(environment: Environment, command: Command): Promise<string> {
   const { recipesHere } = await import('../edge/recipes.ts');
   const { from = '.' } = command.opts<{ from?: string }>();

@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { digestName, operationName, reasonText, wholeNumber } from './arguments.ts';
 import { withPreconditions } from './preconditions.ts';
 
-/** Takes what a command came to: its exit code. */
+/** Receives a command's exit code. */
 export type Finish = (code: number) => void;
 
 export const operation = new Option(
@@ -22,7 +22,7 @@ export const verbose = new Option('--verbose', 'on a terminal, show every phase 
 export const withTransactionOptions = (command: Command): Command =>
   command.addOption(reason).addOption(operation).addOption(detach).addOption(timeout).addOption(plain);
 
-/** The same, of a command that is one request to the engine and can therefore keep preconditions. */
+/** The same options plus preconditions, for a command that is a single request to the engine. */
 export const withCommandOptions = (command: Command): Command => withPreconditions(withTransactionOptions(command));
 
 export const allowBreakingOption = (): Option =>

@@ -1,4 +1,4 @@
-/** Commands and options of Kamal, Dokku, Heroku and Docker, and what does the same here. */
+/** Commands and options of Kamal, Dokku, Heroku and Docker, with their Idunn equivalents. */
 const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^(?:deploy|redeploy|start|ps:start|ps:rebuild)$/, 'idunn up'],
   [/^(?:stop|ps:stop)$/, 'idunn down TARGET'],
@@ -17,7 +17,7 @@ const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^--tail$/, 'idunn logs --follow or --lines N'],
 ];
 
-/** Adds our command to the error for a word of another tool. It replaces a suggestion by spelling. */
+/** Adds the Idunn equivalent to the error for another tool's command or option. It replaces any spelling suggestion. */
 export function withOwnCommand(error: string): string {
   const [line, word = ''] = /^error: unknown (?:command|option) '([^']+)'/.exec(error) ?? [];
   const own = OWN.find(([words]) => words.test(word))?.[1];

@@ -28,7 +28,7 @@ export const expectOf = ({
 }: PreconditionOptions): { readonly expect?: { generation: number; stateVersion: number } } =>
   generation === undefined || stateVersion === undefined ? {} : { expect: { generation, stateVersion } };
 
-/** Ends the command as a usage error if it has preconditions, which `what` cannot keep. */
+/** Exits with a usage error if the command has preconditions, which `what` does not support. */
 export function noPreconditions(command: Command, what: string): void {
   if ('ifState' in command.opts()) command.error(`error: --if-generation and --if-state are not for ${what}`);
 }

@@ -8,7 +8,7 @@ import { worksRemotely } from '../remote/reach.ts';
 import { TENANT_COMMANDS } from '../tenant.ts';
 import type { Finish } from './options.ts';
 
-/** `--socket`: asks as a tenant, or refuses the command before it has touched anything. */
+/** `--socket`: runs the command as a tenant, or refuses it before it has touched anything. */
 export function socketOption(idunn: Command, environment: Environment, finish: Finish): void {
   idunn.option('--socket <path>', 'act as a tenant, over its socket; the fleet’s files are not read');
   idunn.hook('preAction', (_idunn, action) => {
@@ -20,7 +20,7 @@ export function socketOption(idunn: Command, environment: Environment, finish: F
     if ((options.host ?? options.fleet ?? (environment.variable('IDUNN_HOST') || undefined)) !== undefined) {
       idunn.error(`error: ${by} cannot be used with --fleet, --host or IDUNN_HOST`);
     }
-    // What works through --host names no file of the daemon's either.
+    // A command that works through --host also needs none of the daemon's files.
     if (TENANT_COMMANDS.has(command) && worksRemotely(command, givenOptions(action))) {
       return useSocket(environment, { directory: resolve(environment.directory, path), by });
     }

@@ -18,7 +18,7 @@ export interface RegionInitOptions extends JoinOptions {
 
 const SECRET_NOTE = 'The code holds the bucket’s key and the region’s. Treat it as a password.';
 
-/** `idunn region init URL`. Run again, it finishes what was interrupted, or prints the code. */
+/** `idunn region init URL`. Running it again finishes an interrupted run, or prints the code. */
 export async function regionInit(
   environment: Environment,
   bucket: string,
@@ -61,7 +61,7 @@ const NO_CODE = {
   remedy: 'Run idunn region code on a member. Paste what it prints when asked, or pipe it in.',
 };
 
-/** `idunn region code`: the code alone is on standard output, so that it can be piped. */
+/** `idunn region code`: prints only the code on standard output, so that it can be piped. */
 export async function regionCode(environment: Environment, options: CommonOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -84,7 +84,7 @@ function enter(
   ]);
 }
 
-/** What the race test cannot find out from one machine. */
+/** Warnings about problems that the race test cannot detect from one machine. */
 export function cautionsAbout(bucket: string): readonly string[] {
   if (!/^(?:https:\/\/)?(?:[^/]+\.)?(?:t3\.storage(?:api)?|storage\.tigris)\.dev(?:[:/?]|$)/.test(bucket)) return [];
   return [

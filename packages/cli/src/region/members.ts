@@ -14,7 +14,7 @@ export interface MemberOptions extends CommonOptions {
 export const reasonIn = ({ reason }: { readonly reason?: string }): { readonly reason?: string } =>
   reason === undefined ? {} : { reason };
 
-/** `idunn region ended MACHINE`. A wrong word makes two writers, so only a person at a terminal can give it. */
+/** `idunn region ended MACHINE`. A false statement causes two writers, so only a person at a terminal can make it. */
 export async function regionEnded(environment: Environment, machine: string, options: MemberOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -92,7 +92,7 @@ export async function regionDismiss(
   if (!view.ok) return refuse(environment, json, view.refusal);
   const here = view.value.machines.find(({ name }) => name === view.value.machine);
   const kept = here?.kept.filter((one) => one.service === service) ?? [];
-  // The machine's line comes from its beat, and it sends none while it is displaced or the bucket is away.
+  // The machine's entry comes from its beat, and it sends none while it is displaced or the bucket is unreachable.
   const onDisk = view.value.troubles.filter(({ subject, code }) => subject === service && code === 'data-kept');
   const found = kept.length > 0 ? kept.map(keptText) : onDisk.map(({ detail }) => detail);
   const warning = ['This deletes data with writes that no copy has:', ...found.map((one) => `  ${one}`)];

@@ -15,9 +15,11 @@ export interface RegionMoveOptions extends CommonOptions, FollowOptions {
 }
 
 const LOOK_MS = 250;
-/** The figures of a cut come with the old home's next beat, and a reason to stay may be gone with the next one. */
+/**
+ * Time to wait for the next beat. The old home's next beat brings the figures of a cut, and may clear a reason to stay.
+ */
 const SETTLE_MS = 6_000;
-/** How long a daemon that is gone is asked again. */
+/** How long to retry an unreachable daemon. */
 const GIVE_UP_MS = 60_000;
 
 /** `idunn drain MACHINE [--end]`. */
@@ -77,7 +79,10 @@ function say({ environment, json }: Context, ...lines: readonly string[]): void 
   if (!json) printLines(environment.out, lines);
 }
 
-/** Prints each change until every move has ended. The wish is in the bucket, so looking away stops nothing. */
+/**
+ * Prints each change until every move has ended. The request is stored in the bucket, so the moves continue without
+ * this command.
+ */
 async function follow(
   context: Context,
   planned: readonly FollowedMove[],
@@ -95,7 +100,7 @@ async function follow(
   });
 
   function take(view: RegionAnswer, nowMs: number): void {
-    // Also what is down, and what has arrived since the drain was asked for.
+    // Also include services that are down, and those that arrived after the drain was requested.
     for (const { service, stamp, home } of view.services) {
       if (home === null || home !== drained || moves.has(service)) continue;
       moves.set(service, {

@@ -34,7 +34,7 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
   withMembership(
     region.command('join').description('join a region; its code is asked for, or read from standard input'),
   )
-    // Commander would repeat a stray word, and that word would be the code.
+    // Commander would echo an extra argument in its error, and that argument would be the secret code.
     .allowExcessArguments()
     .action(async (_options, command: Command) => {
       if (command.args.length > 0) {

@@ -2,7 +2,7 @@ import type { RegionAnswer, RegionMoves, RegionServiceAnswer } from '@idunn/clie
 
 export type FollowedMove = RegionMoves['moves'][number];
 
-/** How a move that was asked for stands in a view. `isDrain`: one that comes back is tried on another machine. */
+/** The progress of a requested move in a view. `isDrain`: a service that comes back is tried on another machine. */
 export function progressOf(move: FollowedMove, view: RegionAnswer, isDrain: boolean): FollowedMove {
   const now = view.services.find(({ service }) => service === move.service);
   const stays = (note: string): FollowedMove => ({ ...move, outcome: 'stays', note });

@@ -4,7 +4,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { bytes, dateTimeOf, duration, plural, timeOf } from '../render/words.ts';
 
-/** A move or a loss is told for so long; `--json` and the history keep it. */
+/** How long a move or a loss is shown. `--json` and the history keep it longer. */
 const TOLD_MS = 7 * 86_400_000;
 
 /** A length of time: `0.3 s`, `41 s`, `2 min 4 s`, `5 h 12 min`. */
@@ -20,7 +20,10 @@ const isoOf = (atMs: number): string => new Date(atMs).toISOString();
 const when = (atMs: number, nowMs: number): string =>
   (isoOf(atMs).slice(0, 10) === isoOf(nowMs).slice(0, 10) ? timeOf : dateTimeOf)(isoOf(atMs));
 
-/** The region for a person: its machines, then its services. `told`: details that stand elsewhere on the screen. */
+/**
+ * The human-readable region: its machines, then its services. `told`: details that are already shown elsewhere on the
+ * screen.
+ */
 export function renderRegion(region: RegionAnswer, told: readonly string[], nowMs: number, style: Style): string[] {
   const { name, machines, services, headroomBytes, standing } = region;
   const no = style.bad(signsOf(style).no);

@@ -4,7 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 
 const NOTHING_TO_DO: RegionDone = { schema: 'idunn.region-done/v1', action: 'begin-update', subject: null };
 
-/** Outside a region, and without a daemon, no move can begin. A daemon from before regions is in none. */
+/** Without a region or a daemon, no move can begin. A daemon that predates regions is in no region. */
 export async function beginUpdate({ client }: Context): Promise<Answer<RegionDone>> {
   const begun = await client.askRegion({ action: 'begin-update' });
   const isIdle = !begun.ok && ['daemon-unreachable', 'request-invalid'].includes(begun.refusal.code);

@@ -4,7 +4,7 @@ import { buildName, reasonText, targetName, wholeNumber } from '../program/argum
 import { detach, type Finish, reason } from '../program/options.ts';
 import { withPreconditions } from '../program/preconditions.ts';
 
-/** The subcommands of `idunn release` that show and change the life of builds. */
+/** The subcommands of `idunn release` that show and change the lifecycle state of builds. */
 export function lifeCommands(release: Command, environment: Environment, finish: Finish): void {
   const life = () => import('./life.ts');
   const about = (verb: string, description: string): Command =>

@@ -17,7 +17,7 @@ export interface LifeOptions extends CommonOptions, PreconditionOptions {
 
 /** How long `revoke` follows, unless `--timeout` says otherwise. */
 const FOLLOW_SECONDS = 300;
-/** The daemon answers as soon as the build is gone, and otherwise after this time, for the progress. */
+/** The daemon replies as soon as the build is gone, or else after this time, so that progress can be shown. */
 const LOOK_MS = 1_000;
 const ASK_AGAIN_MS = 100;
 
@@ -59,7 +59,7 @@ export const revoke = (environment: Environment, build: string, options: LifeOpt
     const request = { reason, ...inUse, ...expectOf(options), waitMs: 0 };
     const ask = (): Promise<Answer<LifeAnswer>> => at.client.changeLife(build, 'revoke', request);
     const first = await ask();
-    // The daemon may have recorded it before it died. A repeat changes nothing.
+    // The daemon may have recorded the revocation before it died. A repeat changes nothing.
     const asked = !first.ok && /hang up|^host-lost/.test(words(first.refusal)) ? await again(at, untilMs, ask) : first;
     if (!asked.ok) return refuse(environment, at.json, asked.refusal);
     const followed = detach ? asked : await follow(at, asked.value, untilMs);
@@ -69,10 +69,10 @@ export const revoke = (environment: Environment, build: string, options: LifeOpt
 
 const words = ({ code, reason }: { readonly code: string; readonly reason: string }): string => `${code} ${reason}`;
 const isGoing = ({ replacing, unseen }: LifeAnswer): boolean => replacing || unseen.length > 0;
-/** A silent machine may stay so for days. */
+/** A silent machine may stay silent for days. */
 const isOnlySilence = ({ unseen }: LifeAnswer): boolean => unseen.length > 0 && unseen.every(({ silent }) => silent);
 
-/** Asks until a daemon answers, at most until `untilMs`. */
+/** Retries until a daemon answers, at most until `untilMs`. */
 async function again<T>({ environment }: Context, untilMs: number, ask: () => Promise<Answer<T>>): Promise<Answer<T>> {
   for (let isTold = false; ; isTold = true) {
     const answer = await ask();

@@ -58,7 +58,7 @@ export function renderLife(life: LifeAnswer, style: Style): string[] {
 export const unseenLines = ({ unseen }: BuildLife): string[] =>
   unseen.map(({ target, waitsOn }) => printable(`${target} waits on ${waitsOn.replace(/\.$/, '')}.`));
 
-/** What a command has come to, and what is left to do. */
+/** The result of a command, and what is left to do. */
 export function renderChange(life: LifeAnswer): string[] {
   const { state, uses, replacing, unseen, sameSource, changed } = life;
   const build = `Build ${short(life.build)}`;

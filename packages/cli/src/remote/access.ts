@@ -53,7 +53,8 @@ export async function addAccess(
     else printLines(environment.out, [line.value]);
     return EXIT.done;
   }
-  // The key logs in as this user, so it could never deploy. A daemon that is only away is no hindrance.
+  // The key logs in as this user, so it could never deploy to another user's daemon. A daemon that is merely
+  // unreachable is fine.
   const reached = await opened.value.client.version();
   if (!reached.ok && isAnothersDaemon(reached.refusal)) return refuse(environment, json, reached.refusal);
   const file = fileOf(environment, options);

@@ -18,7 +18,7 @@ export interface RestrictedKey extends Restriction {
 const KEY = /^((?:sk-)?(?:ssh|ecdsa)-[\w@.-]+)[ \t]+([A-Za-z0-9+/]+={0,2})(?:[ \t].*)?$/;
 const RESTRICTED = /^restrict,command=".*? --fleet (.+) bridge --key (\S+) --target (\S+)" \S+ (\S+)/;
 
-/** The key in the text of a `.pub` file. The text is never shown: it may be a private key. */
+/** Parses the key from the text of a `.pub` file. The text is never shown, because it may be a private key. */
 export function publicKeyOf(text: string): Outcome<SshPublicKey> {
   const invalid = (reason: string): Outcome<never> => refused(refusal('access-key-invalid', reason));
   if (text.includes('PRIVATE KEY')) return invalid('This is a private key; the server needs only its public half.');
@@ -29,7 +29,7 @@ export function publicKeyOf(text: string): Outcome<SshPublicKey> {
   return ok({ type, base64 });
 }
 
-/** A key is a list of fields, each after its length (RFC 4253, section 6.6). */
+/** A key is a list of length-prefixed fields (RFC 4253, section 6.6). */
 function fieldsOf(blob: Buffer): Buffer[] | null {
   const fields: Buffer[] = [];
   let at = 0;
@@ -41,7 +41,7 @@ function fieldsOf(blob: Buffer): Buffer[] | null {
   return at === blob.length ? fields : null;
 }
 
-/** `restrict` turns off terminals and all forwarding. The command runs in place of whatever the client asks for. */
+/** `restrict` turns off terminals and all forwarding. The forced command replaces whatever the client requests. */
 export function restrictedLine(
   program: readonly string[],
   { fleet, name, target }: Omit<RestrictedKey, 'fingerprint'>,
@@ -68,7 +68,7 @@ function restrictedKeyOf(line: string): RestrictedKey | null {
 export const restrictedKeysIn = (file: string): RestrictedKey[] =>
   file.split('\n').flatMap((line) => restrictedKeyOf(line) ?? []);
 
-/** The file with one more line. sshd takes the first line of a key, so a key that is there already gets no second. */
+/** Adds a line to the file. sshd uses the first line for a key, so a key that is already present is not added again. */
 export function withLine(file: string, line: string, name: string, { base64 }: SshPublicKey): Outcome<string> {
   const lines = file.split('\n').map((one) => one.trim());
   const same = lines.findIndex((one) => !one.startsWith('#') && one.split(/\s+/).includes(base64));

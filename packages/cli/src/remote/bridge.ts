@@ -26,7 +26,9 @@ export interface BridgeOptions extends CommonOptions {
 }
 
 const CONNECTIONS_LIMIT = 32;
-/** A key that was removed keeps its open connection no longer. A command that still runs connects anew. */
+/**
+ * Maximum lifetime of a restricted key's connection, so that a removed key loses access. A running command reconnects.
+ */
 const RESTRICTED_MS = 3_600_000;
 
 /** `idunn bridge`, which ssh starts on the server: the daemon's API over the standard streams. */
@@ -40,7 +42,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
     );
   }
   const restriction = key === undefined || target === undefined ? null : { name: key, target };
-  // The key's line runs in place of either, so no sudo is started.
+  // The key's forced command replaces either of these, so sudo never starts.
   const asked = environment.variable('SSH_ORIGINAL_COMMAND');
   if (restriction !== null && asked !== BRIDGE_COMMAND && asked !== SUDO_BRIDGE_COMMAND) {
     const reason = `the key ${key} may only run idunn up ${target}, with --host`;
@@ -55,7 +57,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
   return opened.ok ? EXIT.done : EXIT.refused;
 }
 
-/** A fleet that the server names is the only one. */
+/** If the server fixes a fleet, the client can open no other. */
 async function openFleet(
   environment: Environment,
   fixed: string | undefined,
@@ -71,7 +73,7 @@ async function openFleet(
 
 function serve({ environment, client }: Context, restriction: Restriction | null): Promise<void> {
   const options = { socket: client.socket, restriction, nowMs: () => environment.nowMs() };
-  // An upload takes as long as it takes; the daemon gives up one that stalls.
+  // Uploads have no time limit here. The daemon aborts one that stalls.
   const api = createServer({ requestTimeout: 0 }, (asked, answer) => {
     relay(options, asked, answer).catch(() => answer.destroy());
   });
@@ -82,7 +84,7 @@ function serve({ environment, client }: Context, restriction: Restriction | null
   session.on('connect', () => session.setLocalWindowSize(4 * WINDOW_BYTES));
   session.on('stream', (stream) => {
     stream.on('error', () => undefined);
-    // It may have been given up in the same breath in which it was opened.
+    // The client may have closed the stream immediately after opening it.
     if (stream.closed || stream.destroyed) return;
     stream.respond();
     api.emit('connection', stream);

@@ -7,10 +7,12 @@ import type { Answer, Located } from '@idunn/client';
  * HTTP/2, whose streams each carry one connection to the API. HTTP/2 is there only to share the pipe fairly.
  */
 
-/** The only words that the server's shell sees. Nothing of the user's is among them. */
+/** The only text that the server's shell sees. It contains no user input. */
 export const BRIDGE_COMMAND = `sh -c 'PATH="$PATH:$HOME/.local/bin" exec idunn bridge'`;
 
-/** Plain, so that a line of sudoers can name it. Standard input is the bridge's, so sudo may not ask. */
+/**
+ * A plain command, so that a sudoers line can name it. Standard input belongs to the bridge, so sudo must not prompt.
+ */
 export const SUDO_BRIDGE_COMMAND = 'sudo -n idunn bridge';
 
 export const BRIDGE_VERSION = 1;
@@ -24,18 +26,18 @@ export type BridgeGreeting = Answer<Located>;
 export const greetingLine = (greeting: BridgeGreeting): string =>
   `idunn-bridge/${BRIDGE_VERSION} ${JSON.stringify(greeting)}\n`;
 
-/** Not anchored: what a login script printed before it may lack a line end. */
+/** Not anchored, because a login script's earlier output may lack a final newline. */
 export const GREETING = /idunn-bridge\/(\d+) (.*)\n/;
 
-/** How many bytes may be under way, so that a distant server takes an upload at the speed of the line. */
+/** How many bytes may be in flight, so that an upload to a distant server runs at line speed. */
 export const WINDOW_BYTES = 1024 * 1024;
 
-/** More than any login script has reason to print. */
+/** More output than any reasonable login script prints. */
 export const CHATTER_LIMIT_BYTES = 64 * 1024;
 
 /**
- * Reads up to the end of the first match, and leaves the rest in the stream. Without a match it answers what came
- * before the stream's end or the limit.
+ * Reads up to the end of the first match, and leaves the rest in the stream. Without a match, returns the text up to
+ * the stream's end or the limit.
  */
 export function readThrough(input: Readable, pattern: RegExp): Promise<{ found: string[] | null; text: string }> {
   const { promise, resolve } = Promise.withResolvers<{ found: string[] | null; text: string }>();
@@ -48,7 +50,7 @@ export function readThrough(input: Readable, pattern: RegExp): Promise<{ found: 
   const read = (): void => {
     for (let chunk: unknown = input.read(); chunk instanceof Buffer; chunk = input.read()) {
       bytes = Buffer.concat([bytes, chunk]);
-      // One character a byte, so that the match tells where the rest begins.
+      // Decode one character per byte, so that the match index is a byte offset.
       const match = pattern.exec(bytes.toString('latin1'));
       if (match === null && bytes.length <= CHATTER_LIMIT_BYTES) continue;
       finish(match?.map((part) => Buffer.from(part, 'latin1').toString('utf8')) ?? null);
@@ -61,8 +63,8 @@ export function readThrough(input: Readable, pattern: RegExp): Promise<{ found: 
 }
 
 /**
- * Two pipes as one connection, which is destroyed as soon as either ends. It is never half closed: Node's HTTP/2 fails
- * an assertion if it writes to a stream whose shutdown is under way. Destroy it to end its session.
+ * Joins two pipes into one connection, which is destroyed as soon as either pipe ends. It is never half closed, because
+ * Node's HTTP/2 fails an assertion if it writes to a stream that is shutting down. Destroy it to end its session.
  */
 export function joined(input: Readable, output: Writable): Duplex {
   const pipe = new Duplex({
@@ -76,7 +78,7 @@ export function joined(input: Readable, output: Writable): Duplex {
   return pipe;
 }
 
-/** `undefined` for what is no JSON. */
+/** Returns `undefined` for invalid JSON. */
 export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;

@@ -5,11 +5,11 @@ export interface SshHost {
   /** A host name, an address, or an alias of the user's ssh configuration. */
   readonly name: string;
   readonly port: string | null;
-  /** `ssh+sudo://`: the user logs in, and root acts. */
+  /** `ssh+sudo://`: logs in as the user, and runs the bridge as root. */
   readonly sudo: boolean;
 }
 
-/** Nothing that ssh could take for an option, or that a `ProxyCommand` would hand to a shell. */
+/** Allows nothing that ssh could parse as an option, or that a `ProxyCommand` would pass to a shell. */
 const HOST_URL = /^ssh(\+sudo)?:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
 
 export const HOST_FORM = 'Expected ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
@@ -20,7 +20,7 @@ export function hostOf(url: string): SshHost | null {
   return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };
 }
 
-/** The arguments of ssh that lead to the server. */
+/** The ssh arguments that select the server. */
 export const destinationOf = ({ user, name, port }: SshHost, configuration: string | null): string[] => [
   ...(configuration === null ? [] : ['-F', configuration]),
   ...(port === null ? [] : ['-p', port]),

@@ -1,21 +1,21 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { type Code, refusal } from '@idunn/kernel';
 
-/** How an ssh ended that brought no greeting. */
+/** The result of an ssh process that sent no greeting. */
 export interface SshEnd {
-  /** `null`: a signal ended it. `'given-up'`: we did. */
+  /** `null`: a signal killed it. `'given-up'`: this command killed it. */
   readonly exitCode: number | null | 'given-up';
   readonly out: string;
   readonly err: string;
 }
 
-/** What ssh itself exits with; any other code is that of the server's shell. */
+/** The exit code of ssh's own failures. Any other code comes from the server's shell. */
 const SSH_FAILED = 255;
 const NOT_FOUND = 127;
 const SAID_LINES = 8;
 const SAID_CHARACTERS = 300;
 
-/** Why there is no bridge, with the last that ssh and the server said. */
+/** Why there is no bridge, with the last output of ssh and the server. */
 export function whyNoGreeting(url: string, end: SshEnd): RefusalAnswer {
   const [code, reason] = causeOf(url, end);
   const lines = `${end.out}\n${end.err}`.split(/\r?\n/).filter((line) => line.trim() !== '');

@@ -1,7 +1,7 @@
 import { isTimelyOperationId } from '@idunn/kernel';
 import { jsonOf } from './greeting.ts';
 
-/** What the line in `authorized_keys` says of a key. Its holder has no say in it. */
+/** A key's restriction, from its line in `authorized_keys`. The key's holder cannot influence it. */
 export interface Restriction {
   readonly name: string;
   readonly target: string;
@@ -10,19 +10,19 @@ export interface Restriction {
 export interface Asking {
   readonly method: string;
   readonly url: string;
-  /** The body, which is read only where it is judged; `null` if it is too long. */
+  /** The request body, read only when it must be checked. `null` if it is too long. */
   text(): Promise<string | null>;
   /** The target of a transaction; `null` if there is no such transaction. */
   targetOf(transaction: string): Promise<string | null>;
   readonly nowMs: number;
 }
 
-/** A request as it goes on to the daemon. It is written anew from what was judged, so the two cannot differ. */
+/** The request that is forwarded to the daemon. It is rebuilt from the checked values, so the two cannot differ. */
 export type Permitted =
   | { readonly path: string; readonly body: 'none' | 'bytes' | { readonly json: unknown } }
   | { readonly denied: string };
 
-/** What `up` asks under `/v1/targets/TARGET/`, each with the parameters that it may have. */
+/** The requests that `up` makes under `/v1/targets/TARGET/`, each with its allowed parameters. */
 const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
   'GET pushes': [],
   'POST pushes': ['commit'],
@@ -42,7 +42,7 @@ const UP_FIELDS: ReadonlySet<string> = new Set([
   'expect',
 ]);
 
-/** What a restricted key may ask: `up` of its target, and how that goes. Every other route and field is denied. */
+/** What a restricted key may request: `up` of its target, and its progress. Every other route and field is denied. */
 export async function permit({ name, target }: Restriction, asking: Asking): Promise<Permitted> {
   const denied = { denied: `the key ${name} may only run idunn up ${target}` };
   const [, path = '', search = ''] = /^([^?]*)\??(.*)$/.exec(asking.url) ?? [];
@@ -51,7 +51,7 @@ export async function permit({ name, target }: Restriction, asking: Asking): Pro
     [...query.keys()].every((key) => names.includes(key) && query.getAll(key).length === 1);
   const anew = query.size === 0 ? path : `${path}?${query.toString()}`;
   const route = `${asking.method} ${path}`;
-  // The command asks for it to tell a daemon at work from one that hangs.
+  // The CLI requests the version to tell a busy daemon from a hung one.
   if (route === 'GET /v1/version' && hasOnly([])) return { path, body: 'none' };
   if (route === 'GET /v1/events' && hasOnly(['transaction'])) {
     const transaction = query.get('transaction') ?? '';

@@ -20,7 +20,7 @@ export const givenOptions = (command: Command): string[] =>
 
 /** `--host`: sends a command to the server, or refuses it before it has touched anything. */
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
-  // The ladder's generations have a --host of their own, which a global option would take from them.
+  // The ladder's generation commands have their own --host, which a global option would shadow.
   const [first, second = ''] = environment.argv.filter((word, at, all) => word[0] !== '-' && all[at - 1] !== '--fleet');
   const isLadder = first === 'ladder' && ROUTED.has(second);
   if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
@@ -55,10 +55,10 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
 
 const ROUTED: ReadonlySet<string> = new Set(['raise', 'switch']);
 
-/** The code of the error that ends a command which is answered before its action. */
+/** The error code that ends a command which was handled before its action ran. */
 export const ANSWERED = 'idunn.answered';
 
-/** The server's side: restricted keys, and what ssh starts. */
+/** The server-side commands: restricted keys, and the bridge that ssh starts. */
 export function accessCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const access = idunn.command('access').description('manage ssh keys that may only deploy one target');
   const subcommand = (name: string, description: string): Command =>

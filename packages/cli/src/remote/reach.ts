@@ -3,7 +3,7 @@ import { shellLine } from '@idunn/install/shell';
 import { catalogue } from '@idunn/kernel';
 import { destinationOf, type SshHost } from './host.ts';
 
-/** Commands that need only the daemon's API, or a person's own files. Whatever is not listed is refused. */
+/** Commands that need only the daemon's API or the user's own files. Unlisted commands are refused. */
 const REMOTE: ReadonlySet<string> = new Set(
   [
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
@@ -21,7 +21,7 @@ const REMOTE: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-/** The options that are carried, of commands whose other options name files of the server. */
+/** The options that work remotely, for commands whose other options name files on the server. */
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   backup: ['list', 'reason'],
   'offsite init': ['key', 'recipient', 'instanceRole'],
@@ -40,7 +40,7 @@ export interface TypedCommand {
   readonly argv: readonly string[];
   readonly host: SshHost;
   readonly configuration: string | null;
-  /** What IDUNN_FLEET says, where `--fleet` says nothing. */
+  /** The value of IDUNN_FLEET, if `--fleet` is not given. */
   readonly fleet: string | null;
 }
 
@@ -61,13 +61,13 @@ export function notRemote({ command, argv, host, configuration, fleet }: TypedCo
   };
 }
 
-/** Double quotes read better around single ones, where nothing else in them is special. */
+/** Double quotes are more readable around single quotes, if nothing else inside them is special. */
 const oneWord = (line: string): string => (/^[^"$`\\!]*$/.test(line) ? `"${line}"` : shellLine([line]));
 
 const isHostFlag = (argv: readonly string[], at: number): boolean =>
   argv[at] === '--host' && /^ssh[:+]/i.test(argv[at + 1] ?? '');
 
-/** Commands that in some form need no fleet, only a person's own files. */
+/** Commands that have a form which needs only the user's own files, and no fleet. */
 const PERSONAL: ReadonlySet<string> = new Set([
   'completion',
   'authorize',

@@ -14,7 +14,7 @@ import { jsonOf } from './greeting.ts';
 import { isAnothersDaemon, remoteRefusal } from './no-greeting.ts';
 import { permit, type Restriction } from './permit.ts';
 
-/** As the daemon's own. */
+/** The same as the daemon's limit. */
 const BODY_LIMIT_BYTES = 64 * 1024;
 
 const LOG_IN = 'Log in as the user that runs the daemon. If that is root, you can use ssh+sudo://USER@SERVER.';
@@ -25,14 +25,14 @@ export interface RelayOptions {
   nowMs(): number;
 }
 
-/** What goes to the daemon. `piped`: the body as it comes. */
+/** The request that goes to the daemon. `piped`: the body is streamed unchanged. */
 interface Onward {
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
   readonly body: 'piped' | { readonly text: string };
 }
 
-/** Hands one request to the daemon, if the key may ask it, and its answer back. */
+/** Forwards one request to the daemon, if the key permits it, and relays the response. */
 export async function relay(options: RelayOptions, asked: IncomingMessage, answer: ServerResponse): Promise<void> {
   const { socket, restriction } = options;
   const onward = restriction === null ? asItCame(asked) : await judged(options, restriction, asked);
@@ -40,7 +40,7 @@ export async function relay(options: RelayOptions, asked: IncomingMessage, answe
   if (answer.closed) return;
   const { path, headers, body } = onward;
   const outgoing = request({ socketPath: socket, agent: false, method: asked.method, path, headers }, (response) => {
-    // The refusal of a target that is gone lists the others.
+    // The refusal for a missing target lists the other targets, so strip its detail.
     if (restriction !== null && response.statusCode === 404) return void declineBriefly(asked, answer, response);
     answer.writeHead(response.statusCode ?? 500, response.headers).flushHeaders();
     pipeline(response, answer, () => undefined);
@@ -49,7 +49,7 @@ export async function relay(options: RelayOptions, asked: IncomingMessage, answe
     if (!answer.headersSent) decline(asked, answer, daemonUnreachable(socket, error));
   });
   answer.on('close', () => outgoing.destroy());
-  // Without it the daemon would close on an upload that it refuses, and its answer could be lost.
+  // Without keep-alive, the daemon would close the connection on a refused upload, and its response could be lost.
   outgoing.setHeader('connection', 'keep-alive');
   if (body !== 'piped') return void outgoing.end(body.text);
   outgoing.flushHeaders();

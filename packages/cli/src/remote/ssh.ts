@@ -30,7 +30,7 @@ export interface Bridged {
   readonly located: Located;
 }
 
-/** As scp does, it sets aside what is configured for a person's login. A dead line is noticed within a minute. */
+/** Like scp, this overrides the settings for interactive logins. A dead connection is noticed within a minute. */
 const OPTIONS = [
   'RequestTTY=no',
   'RemoteCommand=none',
@@ -45,7 +45,7 @@ const OPTIONS = [
 
 /** Long enough for a person to type a passphrase. */
 const GREETING_MS = 120_000;
-/** A master connection that ssh left behind may keep its standard error open. */
+/** A master connection that ssh left running may keep its standard error open. */
 const LAST_WORDS_MS = 500;
 
 /** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
@@ -70,7 +70,7 @@ export async function dial(
   };
   signal.addEventListener('abort', end);
   const cancelDeadline = environment.after(GREETING_MS, end);
-  // How ssh ends tells why it took no input.
+  // Ignore write errors. The exit of ssh shows why it accepted no input.
   ssh.stdin.on('error', () => undefined).write(`${JSON.stringify({ fleet })}\n`);
   const { found, text } = await readThrough(ssh.stdout, GREETING);
   if (found === null) {

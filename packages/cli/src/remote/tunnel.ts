@@ -6,14 +6,14 @@ import type { Environment } from '../edge/environment.ts';
 import { remoteRefusal } from './no-greeting.ts';
 import { type Bridged, dial, type SshDestination } from './ssh.ts';
 
-/** Pauses after attempts that failed. A firewall may shut out whoever knocks more often. */
+/** Delays after failed attempts. A firewall may block a client that connects more often. */
 const FIRST_PAUSE_MS = 1_000;
 const LAST_PAUSE_MS = 10_000;
 
-/** Trying these again would only count as failed logins. */
+/** Retrying these would only add failed logins. */
 const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted', 'host-sudo-refused']);
 
-/** One ssh for all requests of a command. Where it is lost, the next request starts another. */
+/** One ssh process for all requests of a command. If it is lost, the next request starts another. */
 export class SshTunnel implements DaemonTunnel {
   readonly name: string;
   /** The start of a command line that reaches the same fleet. */
@@ -54,7 +54,7 @@ export class SshTunnel implements DaemonTunnel {
     const refusal = this.whyDown();
     if (refusal !== null) return { ok: false, refusal };
     const stream = bridged.value.session.request({ ':method': 'CONNECT', ':authority': 'idunn' });
-    // Whoever reads from it sees it close.
+    // Ignore stream errors, because the reader sees the stream close.
     return answered(stream.on('error', () => undefined));
   }
 
@@ -81,7 +81,7 @@ export class SshTunnel implements DaemonTunnel {
   }
 
   async #dial(): Promise<Answer<Bridged>> {
-    // A question in the middle of a command's output would not be seen.
+    // Prompt only on the first connection. A prompt in the middle of a command's output would go unnoticed.
     const mayAsk = this.#last === null;
     const bridged = await dial(this.#environment, this.#destination, { mayAsk, signal: this.#closed.signal });
     const isFinal = !bridged.ok && FINAL.has(bridged.refusal.code);

@@ -14,12 +14,14 @@ import { renderLeftovers, renderRemoval } from './render.ts';
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;
   readonly deleteState?: boolean;
-  /** Left out: a person is asked. */
+  /** If omitted, the user is asked. */
   readonly backup?: boolean;
   readonly backupTo?: string;
 }
 
-/** `idunn remove TARGET`: says what it leaves, has the name confirmed, offers a backup, and follows the removal. */
+/**
+ * `idunn remove TARGET`: lists what will remain, asks to confirm the name, offers a backup, and follows the removal.
+ */
 export async function remove(environment: Environment, target: string, options: RemoveOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -52,7 +54,7 @@ export async function remove(environment: Environment, target: string, options: 
   return code;
 }
 
-/** `null`: the state is to be deleted, and nobody said whether to back it up. */
+/** Returns `null` if the state is to be deleted and the user did not say whether to back it up. */
 async function wantsBackup(
   { environment }: Context,
   { stores, deleteState }: Removal,
@@ -75,7 +77,7 @@ function undecided({ environment, json }: Context, target: string): number {
   return EXIT.usage;
 }
 
-/** The `down` before the backup would itself spoil the preconditions of the removal. */
+/** The `down` before the backup would itself invalidate the removal's preconditions. */
 function inTwoSteps({ environment, json }: Context, target: string): number {
   refuse(environment, json, {
     code: 'words-invalid',
@@ -90,7 +92,7 @@ async function backUpLast(context: Context, removal: Removal, options: RemoveOpt
   const { target } = removal;
   const { environment } = context;
   const { backupTo, reason } = options;
-  // What would refuse the backup is found before the target is touched.
+  // Find anything that would refuse the backup before touching the target.
   const listed = backupTo === undefined ? await context.client.backups(target) : null;
   if (listed?.ok === false) return refuse(environment, context.json, listed.refusal);
   const why = backupTo === undefined ? null : await whyNoPlace(environment.directory, backupTo, removal);

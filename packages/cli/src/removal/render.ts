@@ -2,7 +2,7 @@ import type { Removal } from '@idunn/client';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
 
-/** Something that stays on the machine after a target or a fleet is removed. */
+/** Something that remains on the machine after a target or a fleet is removed. */
 export interface Leftover {
   readonly what: Removal['leaves'][number]['what'] | 'fleet-files' | 'other';
   readonly path: string;
@@ -25,7 +25,7 @@ export const renderLeftovers = (head: string, leaves: readonly Leftover[]): stri
   ...table(leaves.map(({ what, path }) => [`  ${printable(path)}`, WORDS[what]])),
 ];
 
-/** What a person confirms. */
+/** The text that the user confirms. */
 export function renderRemoval({ target, deleteState, stores, leaves }: Removal): string[] {
   const state = deleteState && stores.length > 0 ? ['It also DELETES its state:', ...stores.map(indented)] : [];
   return [

@@ -2,8 +2,8 @@ import { type Context, refuse } from '../context.ts';
 import { EXIT } from '../exit.ts';
 
 /**
- * Has a name typed out, or takes it from `--confirm`. Answers `null` if it is the right one, and otherwise the exit
- * code of the refusal that it printed.
+ * Asks the user to type a name, or takes it from `--confirm`. Returns `null` if it matches. Otherwise prints a refusal
+ * and returns its exit code.
  */
 export async function confirmName(
   { environment, json }: Context,

@@ -5,10 +5,10 @@ import type { Style } from './style.ts';
 
 type Detail = DeepReadonly<RefusalAnswer>['detail'];
 
-/** Log lines, probe bodies and the like are shown up to here; `idunn logs` has the rest. */
+/** The maximum lines shown of logs, probe bodies and similar output. `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
 
-/** A refusal for a person: code and reason, the evidence that it rests on, and what to do next (F5, F7, F11). */
+/** A human-readable refusal: code and reason, the evidence, and what to do next (F5, F7, F11). */
 export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style): string[] {
   const faults = faultsOf(refusal.detail);
   const cause = likelyCause(refusal);
@@ -21,13 +21,13 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
   ];
 }
 
-/** Where in a file, with the line as it stands there. */
+/** A position in a file, with the text of that line. */
 type Place = Pick<Fault, 'file' | 'line' | 'column' | 'text'>;
 
-/** A fault as refusals carry it: `related` is the line that it disagrees with, of this file or another. */
+/** A fault as refusals carry it. `related` is the conflicting line, in this file or another. */
 type ShownFault = Fault & { readonly code?: string; readonly related?: Place };
 
-/** A fault with its place, its line, and a caret under the column; then the same of the line that it disagrees with. */
+/** A fault with its position, its line and a caret under the column, then the same for the conflicting line. */
 export function renderFault(fault: ShownFault, style: Style): string[] {
   const code = fault.code === undefined ? '' : ` [${fault.code}]`;
   const { related } = fault;
@@ -46,7 +46,7 @@ function excerpt({ line, column, text }: Place, style: Style): string[] {
   return [`  ${line} | ${printable(text)}`, `  ${margin} | ${before.replaceAll(/[^\t]/g, ' ')}${style.bad('^')}`];
 }
 
-/** Whatever a refusal carries besides, as an indented list of names and values. */
+/** A refusal's detail, as an indented list of names and values. */
 function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   if (detail === undefined || detail === null) return [];
   if (typeof detail !== 'object') return [`${indent}${printable(String(detail))}`];
@@ -83,7 +83,7 @@ function faultsOf(detail: Detail): ShownFault[] {
   return Array.isArray(faults) && faults.every(isFault) ? inReadingOrder(faults) : [];
 }
 
-/** File by file as they were met, and from the top of each. */
+/** Sorts by file in order of appearance, then by position in the file. */
 function inReadingOrder(faults: readonly ShownFault[]): ShownFault[] {
   const files = [...new Set(faults.map(({ file }) => file))];
   return faults.toSorted(
@@ -99,6 +99,6 @@ const isFault = (value: unknown): value is Fault =>
   'column' in value &&
   'text' in value;
 
-/** `lastPresence` as `last presence`. */
+/** Turns `lastPresence` into `last presence`. */
 const wordsOf = (key: string): string =>
   key.replaceAll(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`);

@@ -4,9 +4,9 @@ import type { Environment, TextOutput } from '../edge/environment.ts';
 
 type Paint = (text: string) => string;
 
-/** How text is made to stand out. Colour never carries a meaning alone: each state has a sign and a word too. */
+/** Text styling. Colour never carries meaning alone: each state also has a sign and a word. */
 export interface Style {
-  /** What fits into a line; no limit where it is no terminal. */
+  /** The line width. Unlimited if the output is not a terminal. */
   readonly columns: number;
   readonly unicode: boolean;
   readonly bold: Paint;
@@ -18,7 +18,7 @@ export interface Style {
 
 const plain: Paint = (text) => text;
 
-/** Colours on a terminal unless NO_COLOR is set; line-drawing signs where the locale is UTF-8. */
+/** Uses colours on a terminal unless NO_COLOR is set, and line-drawing characters if the locale is UTF-8. */
 export function styleOf(environment: Pick<Environment, 'variable'>, sink: TextOutput): Style {
   const locale =
     environment.variable('LC_ALL') ?? environment.variable('LC_CTYPE') ?? environment.variable('LANG') ?? '';
@@ -31,7 +31,7 @@ export function styleOf(environment: Pick<Environment, 'variable'>, sink: TextOu
     (format: 'bold' | 'dim' | 'cyan' | 'red' | 'yellow'): Paint =>
     (text) =>
       styleText(format, text, { validateStream: false });
-  // Cyan and red, not green and red: the pair that most colour-blind eyes tell apart.
+  // Cyan and red instead of green and red, because most colour-blind people can tell that pair apart.
   return {
     columns,
     unicode,
@@ -80,7 +80,7 @@ export const signsOf = ({ unicode }: Style): Signs =>
         spinner: ['|', '/', '-', '\\'],
       };
 
-/** Sign and word of a target's health, no two alike in either. */
+/** The sign and word for a target's health. Both are unique to each state. */
 export function healthMark(health: TargetHealth, style: Style): string {
   const signs = signsOf(style);
   switch (health) {

@@ -19,7 +19,9 @@ export function table(rows: readonly (readonly string[])[]): string[] {
 const ESCAPE = '\u001b';
 const COLOURS = new RegExp(`${ESCAPE}\\[[\\d;]*m`, 'g');
 
-/** Cuts a line to the terminal's width. The colour codes of the rest stay, so that every colour ends. */
+/**
+ * Truncates a line to the terminal's width. Keeps the colour codes of the removed part, so that every colour is closed.
+ */
 export function fit(line: string, columns: number): string {
   const { truncated, index } = measure(line, { limit: columns, ellipsisWidth: 1 });
   return truncated ? `${line.slice(0, index)}…${line.slice(index).match(COLOURS)?.join('') ?? ''}` : line;

@@ -3,7 +3,10 @@ import type { Reporter } from '../follow/reporter.ts';
 
 const LOOK_MS = 1_000;
 
-/** The counts have no event, so they are read each second while the transaction is warming. Answers how to stop. */
+/**
+ * The counts have no event, so this polls them each second while the transaction is warming. Returns a function that
+ * stops polling.
+ */
 export function followRollout({ environment, client }: Context, reporter: Reporter): () => void {
   let stopped = false;
   let asking = false;

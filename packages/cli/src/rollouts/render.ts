@@ -9,7 +9,7 @@ import { duration, short, timeOf } from '../render/words.ts';
 type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
 
-/** The engine's note of an ordinary window says less than `stageText` and `stageLines`. */
+/** True for the engine's note about an ordinary window, which says less than `stageText` and `stageLines`. */
 export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
   wait?.what.startsWith('the window of stage') === true;
 
@@ -41,7 +41,7 @@ function nextText({ target, state, stage, rules, shareOf }: StagedStatus): strin
   return `${next} ${isJudged ? 'when this window is full and drained' : 'when an operator advances'}. ${verbs}`;
 }
 
-/** What stands below `stageText`: the counts of both sides, why the last window decided nothing, and what is next. */
+/** The lines below `stageText`: both sides' counts, why the last window decided nothing, and what is next. */
 export function stageLines(rollout: StagedStatus): string[] {
   if (!isInStages(rollout)) return [];
   const { window, decisions, stage } = rollout;

@@ -2,7 +2,7 @@ import type { RouteMaintenance } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 
-/** `idunn maintenance on|off TARGET`. It returns once the router does it. */
+/** `idunn maintenance on|off TARGET`. Returns once the router has applied the change. */
 export async function setMaintenance(
   environment: Environment,
   target: string,

@@ -24,7 +24,7 @@ export function newDeployKey(comment: string): { readonly privateKey: string; re
   };
 }
 
-/** Strings of RFC 4251: each after its length. */
+/** Encodes RFC 4251 strings, each prefixed with its length. */
 const strings = (...parts: readonly (string | Buffer)[]): Buffer =>
   Buffer.concat(parts.flatMap((part) => [uint32(Buffer.byteLength(part)), Buffer.from(part)]));
 

@@ -16,7 +16,7 @@ export interface ImportedSecret extends EnvEntry {
 export interface EnvImport {
   readonly secrets: readonly ImportedSecret[];
   readonly faults: readonly EnvFault[];
-  /** What the user should check. A note names lines and variables, and no value (F30). */
+  /** What the user should check. A note names lines and variables, never a value (F30). */
   readonly notes: readonly string[];
 }
 
@@ -25,11 +25,14 @@ export interface ImportOptions {
   readonly allowEmpty?: boolean;
 }
 
-/** What to store of an env file. `stored` names the secrets that have a value. The last of two assignments wins. */
+/**
+ * Decides what to store from an env file. `stored` names the secrets that have a value. The last of two assignments
+ * wins.
+ */
 export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, options: ImportOptions): EnvImport {
   const file = parseEnvFile(bytes, options.format);
   const last = new Map(file.entries.map((entry) => [entry.name, entry]));
-  // As `idunn env set --secret` names the secret of a variable that begins with an underscore.
+  // Same naming as `idunn env set --secret` uses for a variable that begins with an underscore.
   const all = [...last.values()].map((one) => ({ ...one, secret: one.name.replace(/^_/, 'env._') }));
   const misnamed = all.filter(({ secret }) => !SECRET_NAME.test(secret));
   const why = 'the name of a secret has up to 100 characters, and does not end in .draft';
@@ -67,16 +70,16 @@ export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, optio
   return { secrets, faults, notes };
 }
 
-/** These readers begin a comment in the middle of a word. */
+/** The entries that were cut at a `#`. These readers start a comment even in the middle of a word. */
 function cutAtHash(bytes: Uint8Array, entries: readonly EnvEntry[]): readonly EnvEntry[] {
   const whole = new Map(parseEnvFile(bytes).entries.map(({ line, value }) => [line, value]));
   return entries.filter(({ line, value }) => whole.get(line)?.startsWith(`${value}#`));
 }
 
-/** The lines that have another value for a tool which can read the whole file. */
+/** Notes on the lines that another tool would read differently, for each tool that can parse the whole file. */
 function disagreements(bytes: Uint8Array, entries: readonly EnvEntry[]): string[] {
   const formatsByLines = new Map<string, EnvFormat[]>();
-  // Vercel's files say what they are.
+  // Vercel's files identify themselves.
   for (const format of ENV_FORMATS.filter((one) => one !== 'vercel')) {
     const other = parseEnvFile(bytes, format);
     const theirs = new Map(other.entries.map(({ line, value }) => [line, value]));

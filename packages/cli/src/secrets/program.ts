@@ -19,7 +19,7 @@ const commands = (): Promise<typeof Commands> => import('./secret.ts');
 const generate = new Option('--generate', 'use 32 random bytes in hexadecimal, which nobody is shown').conflicts('raw');
 const raw = new Option('--raw', 'keep the line end of a one-line value');
 
-/** Commander would repeat a wrong word in its message, and this one may be a value (F30). */
+/** Commander would echo an invalid argument in its message, and this one may be a secret value (F30). */
 function checkName(command: Command, name: string): void {
   if (command.args.length > 2 || name.includes('=')) {
     command.error('error: a value is never an argument, where other users can see it; give it on standard input');
@@ -82,7 +82,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
       .argument('[target]', 'a target', targetName)
       .argument('[name]', 'the name of the secret')
       .allowExcessArguments()
-      // A repeat would store another value, and not restart again.
+      // A repeat with the same operation id would store another value without restarting again.
       .addOption(new Option(generate.flags, generate.description).conflicts(['raw', 'operationId']))
       .addOption(raw)
       .addOption(new Option('--key', 'encrypt all stored secrets under a new key').conflicts(['generate', 'raw'])),

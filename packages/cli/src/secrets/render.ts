@@ -4,7 +4,7 @@ import { table } from '../render/table.ts';
 
 type Granted = PlanAnswer['launch']['secrets'][number];
 
-/** How a secret reaches its program, and where from. */
+/** How a secret reaches its program, and its source. */
 export function secretOf(secret: Granted): string {
   const given = `${secret.name}, as ${secret.variables?.join(' and ') ?? 'a file'}`;
   if ('file' in secret) return given;
@@ -47,7 +47,9 @@ export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
       : [`Dependents keep the old value. Once ${target} has the new one, run idunn restart ${dependents.join(' ')}.`]),
   ]);
 
-/** What is left to do before a program has the new values. `variables`: the name that an env file gave to each. */
+/**
+ * The remaining steps before a program has the new values. `variables`: each secret's variable name in the env file.
+ */
 export function nextSteps({ target, changes }: SecretChanges, variables?: ReadonlyMap<string, string>): string[] {
   const unbound = changes.filter(({ bound }) => !bound).map(({ name }) => name);
   const lines = unbound.map((name) => {

@@ -14,7 +14,7 @@ import { type ChangeOptions, inFleet, invalid, tooLarge, why } from './secret.ts
 
 const ENV_FILE_LIMIT_BYTES = 1_048_576;
 const FAULTS_SHOWN = 10;
-/** A line that came after the prompt had ended would go to the shell, and into its history (F30). */
+/** Read until Ctrl-D. A line pasted after the prompt ended would go to the shell and into its history (F30). */
 const ENV_FILE_PROMPT: HiddenPrompt = {
   text: 'Paste or type the env file (hidden), then press Enter and Ctrl-D: ',
   endsWith: 'ctrl-d',

@@ -54,7 +54,7 @@ async function store(
   { target, name, existing }: { readonly target: string; readonly name: string; readonly existing: boolean },
   options: ValueOptions,
 ): Promise<Answer<SecretChanges>> {
-  // Nobody should type a value for a daemon that is away, or for a target that is misspelt.
+  // Check first, so that the user does not type a value for an unreachable daemon or a misspelled target.
   const known = await client.secrets(target);
   if (!known.ok) return known;
   const value = await valueOf(environment, name, options);
@@ -103,7 +103,7 @@ export const generateDeployKey = (
     return show(context, generate(), renderDeployKey);
   });
 
-/** `idunn secret rotate TARGET NAME`: a new value, and the handover to a process that has it. */
+/** `idunn secret rotate TARGET NAME`: stores a new value, and hands over to a process that uses it. */
 export const rotateSecret = (
   environment: Environment,
   target: string,

@@ -6,7 +6,7 @@ import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** The plan as it may be shown: the address of a proxy can hold a password. */
+/** The plan with proxy passwords removed, for display. */
 export const withoutPasswords = ({ changes, kept }: SetupPlan): SetupPlan => ({
   kept,
   changes: changes.map(({ what, actions }) => ({
@@ -19,7 +19,7 @@ export const withoutPasswords = ({ changes, kept }: SetupPlan): SetupPlan => ({
   })),
 });
 
-/** `texts`: with the text of each file. */
+/** `texts`: include the text of each file. */
 export function renderChanges({ changes }: SetupPlan, unit: Unit, texts: boolean, style: Style): string[] {
   return changes.flatMap(({ what, actions }, index) => [
     `${String(index + 1).padStart(2)}. ${printable(what)}`,

@@ -82,7 +82,10 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
 
 const OBSERVER_WAIT = { everyMs: 100, times: 100 };
 
-/** So that an `idunn doctor` right afterwards finds nothing half started. What stays wrong is for it to say. */
+/**
+ * Waits for the observer, so that an immediate `idunn doctor` finds nothing half started. Doctor reports any problem
+ * that remains.
+ */
 async function observerLinked(environment: Environment, client: Client): Promise<void> {
   for (let look = 0; look < OBSERVER_WAIT.times; look++) {
     const status = await client.status();
@@ -103,7 +106,7 @@ async function prepare(environment: Environment, options: SetupOptions): Promise
   if (options.remove === true) return answered({ ...place.value, facts, plan: planRemoval(facts) });
   const plan = planSetup(facts, options.allowPort ?? null);
   if (!plan.ok) return plan;
-  // A daemon that runs is not ended for one that would refuse the fleet's file.
+  // Do not stop a running daemon for a new one that would reject the fleet's file.
   const usable = facts.daemon === null ? null : await createClient(operatorSocket(place.value.directories)).fleet();
   return usable === null || usable.ok ? answered({ ...place.value, facts, plan: plan.value }) : usable;
 }

@@ -21,14 +21,14 @@ const USERS_LOCK = '/run/idunn-users.lock';
 const LOCK_ATTEMPTS = 1_000;
 const RETRY_MS = 100;
 
-/** The fleet that a command is about, if `idunn setup` has set it up. */
+/** The fleet that a command concerns, if `idunn setup` has set it up. */
 export async function setUpFleet(environment: Environment, options: { fleet?: string }): Promise<SetupContext | null> {
   const opened = await openContext(environment, options);
   const unit = opened.ok ? await installedUnit(environment, opened.value.located.directory) : null;
   return opened.ok && unit !== null ? { ...opened.value, unit } : null;
 }
 
-/** Users for a new target of a root daemon that nobody else has. Builds that overlap get two. */
+/** Chooses unused user names for a new target of a root daemon. A target whose builds overlap gets two. */
 export async function chooseUsers(directory: string, target: string, overlaps: boolean): Promise<readonly string[]> {
   const pairs = namesFor(directory, target);
   const named = (await boundNeeds(directory)).flatMap(({ users }) => users);

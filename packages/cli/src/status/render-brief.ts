@@ -18,7 +18,7 @@ export interface BriefOptions {
   readonly reachable: (url: string) => string;
 }
 
-/** The status at a terminal: a line for each service, then what is amiss or under way, with its remedy. */
+/** The terminal status: a line for each service, then problems and work in progress, with remedies. */
 export function renderBriefStatus(status: Status, options: BriefOptions): string[] {
   const { named, nowMs, style } = options;
   const isShown = (one: TargetStatus): boolean =>
@@ -48,7 +48,9 @@ function isObserverInTrouble({ health, incidents, continuity }: TargetStatus, { 
 
 const SUBJECT_WIDTH = { least: 12, most: 50 };
 
-/** A narrow terminal cuts the subject first, and then gives the URL a line of its own. It never cuts a URL. */
+/**
+ * On a narrow terminal, first truncates the commit subject, then moves the URL to its own line. Never truncates a URL.
+ */
 function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachable }: BriefOptions): string[] {
   const urlOf = ({ url }: TargetStatus): string => (url === undefined ? '' : reachable(url));
   const rows = (subjectWidth: number, hasUrl: boolean): string[] => {
@@ -71,9 +73,9 @@ function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachabl
   return targets.flatMap((one, index) => [lines[index] ?? '', ...(one.url === undefined ? [] : [`  ${urlOf(one)}`])]);
 }
 
-/** The released `health` calls every wait `waiting`, also that for a build. */
+/** The API's published `health` value reports every wait as `waiting`, even the wait for a build. */
 function markOf(target: TargetStatus, style: Style): string {
-  // Its clients get 503, however well it is.
+  // In maintenance its clients get 503, even if the service is healthy.
   if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
   const wait = target.transaction?.waitingOn ?? null;
   const isAtWork = target.health === 'waiting' && target.staged === undefined && wait && ordinaryText(wait) !== null;

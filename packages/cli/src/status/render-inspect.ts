@@ -8,7 +8,7 @@ import { duration } from '../render/words.ts';
 import { renderRollout } from '../rollouts/render.ts';
 import { renderTarget, truthTable } from './render.ts';
 
-/** Everything about one id, as a page: how it stands now, then what was sealed and runs. */
+/** Everything about one id: its current state, then what was sealed and what runs. */
 export function renderInspect(answer: Inspect, nowMs: number, style: Style): string[] {
   const { kind, id, dossier } = answer;
   return [

@@ -35,7 +35,7 @@ export function siteHeadline(event: OutcomeEvent, style: Style, request?: string
 export const siteHead = (site: Site | null, nowMs: number): string[] =>
   site === null ? [] : [`revision ${short(site.revision)}`, `flipped ${ago(site.flippedAt, nowMs)}`];
 
-/** What was flipped to, then what link and route were seen to name (I4). */
+/** The flip's directory, then the directories that the link and the route were seen to use (I4). */
 export function siteLines(site: Site | null, style: Style): string[] {
   if (site === null) return [];
   const { directory, carried, link, linked, endpoint, served } = site;

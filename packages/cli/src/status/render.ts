@@ -18,7 +18,8 @@ import { siteHead, siteLines } from './render-site.ts';
 import { isPollAmiss, maintenanceLines, pollLines } from './target-notes.ts';
 
 /**
- * The fleet for a person: a head line, then each target with the three truths of each incarnation side by side (I4).
+ * The human-readable fleet status: a heading, then each target with Expected, Present and Ready of each incarnation
+ * side by side (I4).
  */
 export function renderStatus(status: Status, foundBy: string, nowMs: number, style: Style): string[] {
   const { fleet, machine, directory, daemon, region } = status;
@@ -35,14 +36,14 @@ export function renderStatus(status: Status, foundBy: string, nowMs: number, sty
   ];
 }
 
-/** What has left this machine is not down: the region's lines say where it is. */
+/** A service that has left this machine is not down. The region's lines show where it is. */
 const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Status): boolean =>
   (admitted ?? transaction) === null &&
   region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
 
 export const targetsHere = (status: Status): TargetStatus[] => status.targets.filter((one) => !isAway(one, status));
 
-/** All that is not about one target of this machine. */
+/** The lines that are not about one target of this machine. */
 export function fleetLines(status: Status, nowMs: number, style: Style): string[] {
   const { region, machines } = status;
   const told = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
@@ -57,7 +58,7 @@ export function fleetLines(status: Status, nowMs: number, style: Style): string[
   ];
 }
 
-/** What runs goes on by the plans that were made; the next command is what needs the files. */
+/** Running services continue with their existing plans. Only the next command needs the files. */
 function faultLines({ faults }: Status, style: Style): string[] {
   if (faults.length === 0) return [];
   const sign = style.bad(signsOf(style).no);
@@ -68,7 +69,7 @@ function faultLines({ faults }: Status, style: Style): string[] {
   ];
 }
 
-/** What is amiss with all targets at once, or with what they lean on. */
+/** Incidents that affect all targets, or something that they depend on. */
 function fleetIncidentLines({ incidents }: Status, nowMs: number, style: Style): string[] {
   if (incidents.length === 0) return [];
   return ['', ...incidents.map((one) => `${style.bad(signsOf(style).no)} ${incidentText(one, nowMs, style)}`)];
@@ -80,7 +81,7 @@ const incidentText = (
   style: Style,
 ): string => {
   const what = `${printable(detail)} (${ago(since, nowMs)})`;
-  // Its detail begins with a code of its own, and ends with the remedy.
+  // A region trouble's detail already begins with its own code and ends with the remedy.
   return code === 'region-trouble' ? what : `${style.bad(code)}  ${what}; what to do: ${remedy}`;
 };
 
@@ -90,7 +91,9 @@ const SEPARATIONS = {
   'user-per-workload': 'each workload runs as its own user',
 } as const satisfies Record<Status['separation'], string>;
 
-/** While no service is admitted, the daemon reports the weakest separation, which describes no program. */
+/**
+ * Shown only if a service is admitted. Otherwise the daemon reports the weakest separation, which describes no program.
+ */
 const separationOf = ({ separation, targets }: Status): string =>
   targets.some(({ target, admitted }) => target !== OBSERVER && admitted !== null)
     ? `; ${SEPARATIONS[separation]}`
@@ -122,12 +125,12 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
   ];
 }
 
-/** What there is to say of a target. With `trouble`, a detail is left out unless it shows what is amiss. */
+/** The detail lines of a target. With `trouble`, only the lines that show a problem. */
 export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
   const { admitted, adoption, attended } = target;
   const detail = (lines: string[], isAmiss = false): string[] => (shown === 'all' || isAmiss ? lines : []);
   const certificates = target.route?.certificates ?? [];
-  // The probe of a program that is still starting fails as a matter of course.
+  // A failing probe is normal for a program that is still starting.
   const hasBadProbe = attended.some(
     ({ reading, state }) => reading?.good === false && state !== 'warming' && state !== null,
   );
@@ -169,7 +172,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
 const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
   printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
 
-/** The released `health` calls every transaction `deploying`. */
+/** The API's published `health` value reports every transaction as `deploying`. */
 export const isStopping = ({ health, transaction }: TargetStatus): boolean =>
   health === 'deploying' && ['down', 'remove', 'leave'].includes(transaction?.kind ?? '');
 
@@ -187,7 +190,7 @@ function downLines({ target, down, away, adoption }: TargetStatus, nowMs: number
   return [`down    ${who}${last}; ${next}`];
 }
 
-/** Who asked for something last; a refused request counts, so that it need not be what runs. */
+/** Who made the last request. A refused request counts too, so it may differ from what runs. */
 function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number): string[] {
   if (asked === null || (desired === 'down' && down !== undefined)) return [];
   const ref = asked.ref === null ? '' : ` ${short(asked.ref)}`;
@@ -237,7 +240,7 @@ function certificateLine({
   names,
   expiresAt,
 }: NonNullable<TargetStatus['route']>['certificates'][number]): string {
-  // Only a name of ACME is known before its certificate is.
+  // Only an ACME name is known before its certificate exists.
   const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
   const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
   return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;
@@ -257,7 +260,7 @@ function driverLines({ drivers }: TargetStatus): string[] {
   return [...lines, `driver  ${route.name} carries it${firewall ? ', nftables allows it' : ''}: ${can.join(', ')}`];
 }
 
-/** What the attendant read last of each activation that it speaks for (F5). */
+/** The attendant's last probe reading of each activation that it attends (F5). */
 function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, style: Style): string[] {
   return attended.map(({ reading, inARow, activation }) => {
     if (reading === null) return `${style.note('probe')}   ${short(activation)} has not been probed yet`;
@@ -289,13 +292,13 @@ function continuityLines({ continuity }: TargetStatus, nowMs: number, style: Sty
   ];
 }
 
-/** Expected, Present and Ready in columns, a row for each incarnation; disagreements below their row. */
+/** Expected, Present and Ready in columns, with a row for each incarnation. Disagreements appear below their row. */
 export function truthTable(incarnations: readonly IncarnationStatus[], nowMs: number, style: Style): string[] {
   if (incarnations.length === 0) return [];
   const names = ['incarnation', 'role', 'Expected', 'Present', 'Ready'].map(style.dim);
   const cells = incarnations.map((one) => truthRow(one, nowMs, style));
   const rows = table([names, ...cells]);
-  // On a narrow terminal the three truths stand below each other, whole; nothing of them is cut off.
+  // On a narrow terminal, stack the three columns so that nothing is truncated.
   const narrow = rows.some((row) => widthOf(row) + TREE_COLUMNS > style.columns);
   const told = narrow ? cells.map((row) => stacked(names, row)) : rows.slice(1).map((row) => [row]);
   return [
@@ -309,10 +312,10 @@ export function truthTable(incarnations: readonly IncarnationStatus[], nowMs: nu
   ];
 }
 
-/** What the branches of a target's tree take at the left. */
+/** The width of the tree branches to the left of a target's lines. */
 const TREE_COLUMNS = 5;
 
-/** Incarnation and role in one line, then each truth with its name. */
+/** Incarnation and role on one line, then Expected, Present and Ready on a line each. */
 function stacked(
   [, , ...names]: readonly string[],
   [incarnation = '', role = '', ...truths]: readonly string[],

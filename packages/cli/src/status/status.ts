@@ -14,7 +14,7 @@ export interface StatusOptions extends CommonOptions {
   readonly verbose?: boolean;
 }
 
-/** `idunn status [target]`: once, or drawn anew with every event. */
+/** `idunn status [target]`: prints once, or redraws on every event. */
 export async function status(
   environment: Environment,
   target: string | undefined,
@@ -62,7 +62,7 @@ async function narrowed(
 
 function render(context: Context, value: Status, named: string | undefined, isBrief: boolean): string[] {
   const { environment, located, style, server } = context;
-  // A laptop's command need not be the server's.
+  // The CLI on a laptop need not have the server's version.
   const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
   const nowMs = environment.nowMs();
   return [
@@ -73,7 +73,7 @@ function render(context: Context, value: Status, named: string | undefined, isBr
   ];
 }
 
-/** Drawn anew when something happened, and every second on a terminal so that ages stay true. */
+/** Redraws on each event, and every second on a terminal so that the ages stay accurate. */
 async function watch(
   context: Context,
   target: string | undefined,
@@ -96,7 +96,7 @@ async function watch(
       printLines(environment.out, lines);
     }
   };
-  // At most one drawing runs and one is due, however many events come.
+  // At most one redraw runs and one is pending, however many events arrive.
   const drawSoon = (): void => {
     if (due) return;
     due = true;

@@ -2,7 +2,7 @@ import type { StopKind, StopRecord } from '@idunn/authority';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
-/** What `freeze` and `hold` answer with `--json`. */
+/** The `--json` output of `freeze` and `hold`. */
 export interface StopDocument {
   readonly schema: 'idunn.stop/v1';
   readonly kind: StopKind;
@@ -18,7 +18,7 @@ export interface StopDocument {
 
 const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
 
-/** One sentence: whether the record stops anything, and by whose word. */
+/** One sentence: whether the record blocks anything, and who set it. */
 export function renderStop(stop: StopDocument, style: Style): string[] {
   const { kind, since } = stop;
   const by = printable(stop.by ?? '');

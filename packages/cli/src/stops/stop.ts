@@ -32,7 +32,7 @@ export interface StopOptions extends CommonOptions {
 
 export type Verb = 'engage' | 'clear' | 'status';
 
-/** What the command is about, and whether the directory of the record may be made for it. */
+/** The stop file that the command concerns, and whether the command may create its directory. */
 interface Found {
   readonly about: StopFile;
   readonly own: boolean;
@@ -41,8 +41,8 @@ interface Found {
 }
 
 /**
- * `idunn freeze|hold engage|clear|status`: reads and writes the record itself, so that a stop can be engaged when no
- * daemon answers. What was written is read back as the daemon will read it.
+ * `idunn freeze|hold engage|clear|status`: reads and writes the record directly, so that a stop can be engaged without
+ * a daemon. After a write, it reads the record back as the daemon will.
  */
 export async function changeStop(
   environment: Environment,
@@ -79,11 +79,11 @@ export async function changeStop(
     const lines = [answer, ...also].flatMap((stop) => renderStop(stop, style));
     printLines(environment.out, lines);
   }
-  // A word that the daemon will not take for its owner's is no success.
+  // Fail if the daemon would not accept the written record as its owner's.
   return verb !== 'status' && read.kind !== 'seen' ? EXIT.failed : EXIT.done;
 }
 
-/** The stop on the whole fleet, where it holds the target as well. */
+/** The fleet-wide stop, if it also blocks the target. */
 async function fleetWide(about: StopFile): Promise<StopDocument[]> {
   const file = join(dirname(about.file), `${WHOLE_FLEET}.json`);
   const whole = { ...about, file, target: WHOLE_FLEET };
@@ -131,8 +131,8 @@ async function placeOf(
 }
 
 /**
- * Whose record it is to be: that of who owns its directory, as the daemon of that user takes it, whoever runs the
- * command. A directory of root's, or none, says nothing of it.
+ * The uid that must own the record: the owner of its directory, which is what that user's daemon expects. If the
+ * directory is root's or is missing, uses the caller's uid.
  */
 async function ownerOf({ user }: Environment, ...directories: readonly string[]): Promise<number> {
   for (const directory of directories) {
@@ -143,9 +143,9 @@ async function ownerOf({ user }: Environment, ...directories: readonly string[])
 }
 
 /**
- * A stop on a target that there is not would be believed, and stop nothing. Where bindings cannot be listed it is
- * written all the same, and one that lies there already can be cleared. A target whose binding is gone is known by its
- * logs, or by the daemon.
+ * Refuses a stop on an unknown target, because the operator would rely on it and it would stop nothing. If the bindings
+ * cannot be listed, the stop is written anyway. An existing stop can always be cleared. A target whose binding is gone
+ * is recognized by its logs or by the daemon.
  */
 async function unknownTarget(
   { located, directories, client }: Context,

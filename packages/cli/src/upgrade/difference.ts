@@ -8,14 +8,14 @@ const ALIGN = 'idunn upgrade moves the fleet to this command’s version; npm in
 
 type DaemonBuild = Pick<Status['daemon'], 'version' | 'build'>;
 
-/** In words; `null` if command and daemon are one build. */
+/** Describes the version difference. `null` if the command and the daemon are the same build. */
 function differenceTo({ version, build }: DaemonBuild): string | null {
   const own = ownInstallation();
   const daemon = build === undefined ? `an earlier build of ${version}` : nameOf({ version, build });
   return own.build === build ? null : `the daemon is ${daemon}, and this command is ${nameOf(own)}`;
 }
 
-/** Whoever has installed a newer command must not believe that the fleet runs it. */
+/** Warns a user who installed a newer command that the fleet does not run it yet. */
 export function differenceNote(daemon: DaemonBuild, { style }: Context): readonly string[] {
   const difference = differenceTo(daemon);
   return difference === null ? [] : [`${style.note('note')} ${difference}`, `  ${ALIGN}`];

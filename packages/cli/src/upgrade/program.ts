@@ -3,7 +3,7 @@ import type { CommonOptions } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { type Finish, reason } from '../program/options.ts';
 
-/** The commands that bring a fleet to another version of Idunn. */
+/** The commands that move a fleet to another version of Idunn. */
 export function upgradeCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('upgrade')

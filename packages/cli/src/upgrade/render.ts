@@ -4,7 +4,7 @@ import { nameOf, type VersionMove } from '@idunn/install/upgrade';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
-/** From what to what, before anything is done. */
+/** Announces the old and new versions, before anything is done. */
 export function renderMove(fleet: string, { id, back, from, fallback, to }: VersionMove, style: Style): string[] {
   const verb = back ? 'Going back' : 'Upgrading';
   return [
@@ -30,7 +30,7 @@ export function renderChecked({ check, lost }: MoveCheck, { storeFormat }: KeptV
   return [`${runs} and records`, ...(format < storeFormat ? [migration] : [])];
 }
 
-/** `lost` are subjects and kinds of the history. */
+/** `lost` holds the subjects and kinds of history entries. */
 function renderLoss(lost: readonly string[]): string[] {
   const head = '  it cannot read what the newer version has recorded, so the records from before the upgrade come back';
   if (lost.length === 0) return [head, '  nothing but the upgrade has been recorded since'];

@@ -31,7 +31,7 @@ export interface UpgradeOptions extends CommonOptions {
   readonly check?: boolean;
   readonly confirm?: string;
   readonly reason?: string;
-  /** This command was installed from the package that another one was given. */
+  /** This CLI was installed from the package that was passed to another `idunn upgrade`. */
   readonly named?: boolean;
 }
 
@@ -52,7 +52,7 @@ export async function upgrade(
   return code.ok ? code.value : refuse(environment, context.json, code.refusal);
 }
 
-/** `idunn __check-fleet`: what an upgrade asks of the version that it leads to. */
+/** `idunn __check-fleet`: the check that an upgrade runs with the new version. */
 export async function checkFleet(environment: Environment, options: UpgradeOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -154,7 +154,9 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   return report({ outcome: ending.outcome, refusal: ending.refusal, recordsAside });
 }
 
-/** `null` if none runs. One that somebody else keeps running would come back beside the one that we start. */
+/**
+ * The running daemon, or `null`. Refuses a daemon under another supervisor, which would restart it next to the new one.
+ */
 async function daemonOf({ client }: Context, unit: Unit | null): Promise<Answer<Version | null>> {
   const daemon = await client.version();
   if (!daemon.ok) return daemon.refusal.code === 'daemon-unreachable' ? answered(null) : daemon;

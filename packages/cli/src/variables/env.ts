@@ -11,7 +11,7 @@ import { printLines } from '../render/print.ts';
 import { inFleet, valueOf } from '../secrets/secret.ts';
 import { renderNotDeployed, renderVariableChanges, renderVariables } from './render.ts';
 
-/** A command for any target of the fleet spoils the preconditions of one attempt. */
+/** A concurrent command for any target of the fleet invalidates the preconditions of an attempt. */
 const DEPLOY_ATTEMPTS = 8;
 
 interface ChangeOptions extends CommonOptions, FollowOptions {
@@ -21,7 +21,7 @@ interface ChangeOptions extends CommonOptions, FollowOptions {
   readonly force?: boolean;
 }
 
-/** A `value` of `null` takes the variable out; one that is left out is read from standard input. */
+/** A `value` of `null` removes the variable. An omitted value is read from standard input. */
 type Typed = readonly { readonly name: string; readonly value?: string | null | undefined }[];
 
 /** `idunn env set` and `idunn env unset`: the daemon edits the binding, and an ordinary `up` applies it. */
@@ -45,8 +45,9 @@ export const changeVariables = (
   });
 
 /**
- * Deploys what serves, unless another command was accepted since the change was saved: that may bring a newer commit,
- * as polling does. Then the same request, which changes nothing more, tells what serves now.
+ * Redeploys the serving commit, unless another command was accepted since the change was saved. That command may bring
+ * a newer commit, as polling does. In that case, repeating the same request changes nothing and returns the commit that
+ * serves now.
  */
 function deploy(
   context: Context,
@@ -81,7 +82,7 @@ async function requestOf(
       variables.push({ name, value });
       continue;
     }
-    // Nobody should type a value for a daemon that is away, or for a target that is misspelt.
+    // Check first, so that the user does not type a value for an unreachable daemon or a misspelled target.
     const known = await client.variables(target);
     if (!known.ok) return known;
     const read = await valueOf(environment, name, {});

@@ -26,7 +26,7 @@ const withChangeOptions = (command: Command): Command =>
     .addOption(plain)
     .addOption(verbose);
 
-/** A wrong word is named by its place, because it may be a password (F30). */
+/** An invalid argument is reported by its position, because it may be a password (F30). */
 function checkNames(command: Command, names: readonly string[]): void {
   const wrong = names.findIndex((name) => !NAME.test(name));
   if (wrong !== -1) command.error(`error: variable ${wrong + 1}: ${NAME_RULE}`);
@@ -35,7 +35,7 @@ function checkNames(command: Command, names: readonly string[]): void {
   if (names.some((name) => name.startsWith('IDUNN_'))) command.error('error: names with IDUNN_ first belong to Idunn');
 }
 
-/** A first word that cannot be a target's name, such as `A=b` or `LOG_LEVEL`, is a variable. */
+/** A first argument that cannot be a target's name, such as `A=b` or `LOG_LEVEL`, is a variable. */
 async function targetAndWords(environment: Environment, command: Command): Promise<[string, string[]]> {
   const [first = '', ...rest] = command.args;
   const words = isTargetName(first) ? rest : command.args;

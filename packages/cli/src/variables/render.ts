@@ -3,7 +3,7 @@ import { shellLine } from '@idunn/install/shell';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** On one line. Quotes show where a value is empty, or has spaces at its ends or a line break. */
+/** Shows a value on one line. It is quoted if it is empty, has leading or trailing spaces, or has a line break. */
 function shown(setting: VariableSetting | null): string {
   if (setting === null) return '(not set)';
   const { kind, value } = setting;
@@ -34,7 +34,7 @@ export function renderVariableChanges({ target, changes, ref }: VariableChanges,
   return deploys ? lines : [...lines, `Saved, and not deployed. idunn restart ${target} applies it.`];
 }
 
-/** After a deployment that failed: what the settings now are, and the way back. */
+/** After a failed deployment: the current settings, and how to undo the change. */
 export function renderNotDeployed({ target, file, changes }: VariableChanges): string[] {
   const changed = changes.filter(({ change }) => change !== 'unchanged');
   const undo = changed.map(({ name, before }) => {

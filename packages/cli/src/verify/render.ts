@@ -3,7 +3,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { plural, short } from '../render/words.ts';
 
-/** One line for each check, then one sentence. What could not be seen is never shown as well. */
+/** One line for each check, then one sentence. A check that could not run is never shown as passed. */
 export function renderVerify({ target, incarnation, revision, verdict, checks }: Verify, style: Style): string[] {
   const count = (wanted: VerifyCheck['verdict']): number => checks.filter((check) => check.verdict === wanted).length;
   const name = `${style.bold(target)} at ${short(revision)} (${short(incarnation)})`;

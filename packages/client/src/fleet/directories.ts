@@ -7,7 +7,7 @@ import { checkTrusted } from './trust.ts';
 
 const NAMES = ['state', 'runtime', 'releases', 'logs', 'cache'] as const;
 
-/** Where a fleet keeps what it makes; absolute paths. */
+/** The absolute paths of the directories where a fleet stores its files. */
 export type FleetDirectories = Readonly<Record<(typeof NAMES)[number], string>>;
 
 export interface Account {
@@ -17,9 +17,8 @@ export interface Account {
 }
 
 /**
- * The directories of a fleet, read leniently: a program that only wants to reach the daemon, or to look at a broken
- * fleet, must not need a faultless fleet file. The daemon reads the same file strictly; a test holds the two
- * together.
+ * A fleet's directories, read leniently. A program that only wants to reach the daemon or inspect a broken fleet must
+ * not need a valid fleet file. The daemon reads the same file strictly, and a test keeps the two consistent.
  */
 export async function fleetDirectories(directory: string, account: Account): Promise<Answer<FleetDirectories>> {
   const file = join(directory, FLEET_FILE);
@@ -39,7 +38,7 @@ export async function fleetDirectories(directory: string, account: Account): Pro
     return [name, typeof own === 'string' ? resolve(directory, own) : defaults[name]];
   });
   const directories = Object.fromEntries(resolved) as FleetDirectories;
-  // Whoever made the runtime directory first would answer in the daemon's place.
+  // Another user who created the runtime directory first could impersonate the daemon.
   const trusted = await checkTrusted([file, ...Object.values(directories)]);
   return trusted.ok ? answered(directories) : trusted;
 }

@@ -10,12 +10,12 @@ export const POINTER_FILE = '.idunn.toml';
 /** Where a fleet was found, and what named it. */
 export interface Located {
   readonly directory: string;
-  /** For people: `--fleet`, `IDUNN_FLEET`, the pointer's path, … */
+  /** For display: `--fleet`, `IDUNN_FLEET`, the pointer's path, and so on. */
   readonly by: string;
 }
 
 export interface LocateRequest {
-  /** What `--fleet` says. */
+  /** The value of `--fleet`. */
   readonly option: string | undefined;
   readonly directory: string;
   readonly home: string;
@@ -24,8 +24,8 @@ export interface LocateRequest {
 
 /**
  * Finds the fleet by `--fleet`, `IDUNN_FLEET`, a `.idunn.toml` in this directory or above, the user's configuration
- * directory and `/etc/idunn`, in that order. What is named must be there: a wrong name is never passed over for the
- * next place. What another user could have written is declined.
+ * directory and `/etc/idunn`, in that order. A named fleet must exist: a wrong name never falls through to the next
+ * place. Refuses a fleet that another user could have written.
  */
 export async function locateFleet(request: LocateRequest): Promise<Answer<Located>> {
   const located = await findFleet(request);
@@ -34,7 +34,7 @@ export async function locateFleet(request: LocateRequest): Promise<Answer<Locate
   return trusted.ok ? located : trusted;
 }
 
-/** Declined where another user may write the fleet's directory, its file or its directory of bindings. */
+/** Refuses if another user can write the fleet's directory, its file or its bindings directory. */
 export async function checkFleetTrusted(directory: string): Promise<Answer<'trusted'>> {
   const trusted = await checkTrusted([directory, join(directory, FLEET_FILE), join(directory, 'bindings')]);
   if (trusted.ok || !(await holdsFleet(directory))) return trusted;

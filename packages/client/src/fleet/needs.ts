@@ -2,18 +2,18 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isOtherNode, readToml } from './toml.ts';
 
-/** What one binding asks of the machine. */
+/** What one binding needs from the machine. */
 export interface BoundNeeds {
   readonly target: string;
   /** `workload.user`, then `workload.alternate_user`. */
   readonly users: readonly string[];
   readonly group: string | null;
   readonly stateRoot: string | null;
-  /** The ports that its route listens on with the rights of Idunn's user. HAProxy has its own. */
+  /** The ports that its route listens on as Idunn's user. HAProxy uses its own privileges. */
   readonly ports: readonly number[];
 }
 
-/** Read leniently: what has the wrong type is left out, and the daemon refuses it by name. */
+/** Reads leniently: a value of the wrong type is omitted here, and the daemon reports it. */
 export async function boundNeeds(fleet: string): Promise<readonly BoundNeeds[]> {
   const files = await readdir(join(fleet, 'bindings')).catch(() => []);
   const needs = files

@@ -1,2 +1,2 @@
-/** The name of Idunn's own target, which every fleet has beside its services. */
+/** The name of Idunn's own target, which every fleet has in addition to its services. */
 export const OBSERVER = 'observer';

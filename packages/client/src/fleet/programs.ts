@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isOtherNode, readToml } from './toml.ts';
 
-/** Which files a binding names for one interpreter: the program's, and what its steps find. */
+/** The files that a binding names for one interpreter: the one for the program, and those that its steps find. */
 export interface BoundInterpreter {
   readonly name: string;
   readonly path: string;
@@ -9,14 +9,14 @@ export interface BoundInterpreter {
   readonly steps: Readonly<Record<string, { readonly file: string | null; readonly directories: readonly string[] }>>;
 }
 
-/** Read leniently: what is no text is left out, and the daemon refuses it by name. */
+/** Reads leniently: a value that is not a string is omitted here, and the daemon reports it. */
 export async function boundInterpreters(fleet: string, target: string): Promise<readonly BoundInterpreter[]> {
   const { node, interpreter, runner } = (await readToml(join(fleet, 'bindings', `${target}.toml`))).value;
   if (isOtherNode(node)) return [];
   return Object.entries(tableOf(interpreter)).flatMap(([name, admitted]) => {
     const path = tableOf(admitted)['path'];
     if (typeof path !== 'string') return [];
-    // A container's programs are no files of this machine.
+    // A container's programs are not files on this machine.
     const onHost = Object.entries(tableOf(runner)).filter(
       ([, grant]) => !['container', 'dockerfile'].includes(String(tableOf(grant)['kind'])),
     );

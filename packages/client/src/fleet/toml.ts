@@ -3,9 +3,9 @@ import { parse, TomlError } from 'smol-toml';
 
 /** A TOML file as far as it can be read. */
 export interface LenientToml {
-  /** Empty where the file cannot be read. */
+  /** Empty if the file cannot be read. */
   readonly value: Readonly<Record<string, unknown>>;
-  /** Where and why it cannot: `FILE:LINE:COLUMN: cause`. */
+  /** Where and why it cannot be read: `FILE:LINE:COLUMN: cause`. */
   readonly wrong: string | null;
 }
 
@@ -26,5 +26,5 @@ export async function readToml(file: string): Promise<LenientToml> {
   }
 }
 
-/** The users, ports and files that such a binding names are not this machine's. */
+/** True if the binding is for another machine. Its users, ports and files then do not apply to this one. */
 export const isOtherNode = (node: unknown): boolean => typeof node === 'string' && node !== 'local';

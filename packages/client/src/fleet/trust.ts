@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { PathTrust, quotedPath } from '@idunn/kernel/ownership';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 
-/** Declined where another user could have written one of these, or put something else in its place. */
+/** Refuses if another user could have written or replaced one of these paths. */
 export async function checkTrusted(paths: readonly string[]): Promise<Answer<'trusted'>> {
   const untrusted = await new PathTrust().checkAll(paths);
   if (untrusted === null) return answered('trusted');
@@ -15,14 +15,14 @@ export async function checkTrusted(paths: readonly string[]): Promise<Answer<'tr
   );
 }
 
-/** What root must type for a fleet of its own below another user's directory; `null` for any other fleet. */
+/** The remedy for a root-owned fleet below another user's directory. `null` for any other fleet. */
 export async function relocationRemedy(directory: string): Promise<string | null> {
   const [real, status] = await Promise.all([realpath(directory), stat(directory)]).catch(() => []);
   if (process.geteuid?.() !== 0 || real === undefined || status?.uid !== 0) return null;
   const trust = new PathTrust();
   if ((await trust.check(directory))?.mend.startsWith('move it') !== true) return null;
   if ((await trust.check(real)) === null) return `It leads to ${real}. Name that: --fleet ${quotedPath(real)}`;
-  // The bindings spell the path as it was typed, so a link above the fleet stays in it.
+  // The bindings contain the path as it was typed, so keep any link above the fleet in it.
   const from = (await lstat(directory)).isSymbolicLink() ? real : directory;
   // The nearest safe place is most likely on the same file system, where a rename disturbs no running program.
   const name = `idunn-${basename(real)}`;

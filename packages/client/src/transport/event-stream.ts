@@ -5,14 +5,14 @@ export interface StreamMessage {
   readonly data: string;
 }
 
-/** Longest message that is kept while its end has not come. */
+/** The maximum length of an incomplete message that the parser buffers. */
 const MESSAGE_LIMIT_CHARACTERS = 1024 * 1024;
 
-/** Takes an event stream apart, whatever the chunks' borders. Comments and unknown fields are skipped. */
+/** Parses an event stream, regardless of chunk boundaries. Skips comments and unknown fields. */
 export class EventStreamParser {
   #rest = '';
 
-  /** The messages that `chunk` completes, in order. Throws `RangeError` for an endless message. */
+  /** Returns the messages that `chunk` completes, in order. Throws `RangeError` if a message exceeds the limit. */
   push(chunk: string): StreamMessage[] {
     this.#rest = (this.#rest + chunk).replaceAll('\r\n', '\n');
     const blocks = this.#rest.split('\n\n');

@@ -4,11 +4,14 @@ import { pause } from './pause.ts';
 import { open, readAnswer } from './request.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 
-/** What a follower is told. `snapshot` stands for everything that went before it. */
+/** What a follower receives. A `snapshot` replaces everything that came before it. */
 export type Followed =
   | { readonly kind: 'event'; readonly event: EventAnswer }
   | { readonly kind: 'snapshot'; readonly transaction: TransactionAnswer }
-  /** The daemon does not answer, or refuses for now; it is asked again after `retryMs`. What runs goes on. */
+  /**
+   * The daemon is not responding, or is refusing for now. The client retries after `retryMs`. Running transactions
+   * continue.
+   */
   | { readonly kind: 'lost'; readonly refusal: RefusalAnswer; readonly retryMs: number };
 
 const FIRST_RETRY_MS = 50;
@@ -16,16 +19,16 @@ const LAST_RETRY_MS = 2_000;
 
 export interface FollowRequest {
   readonly socket: DaemonAddress;
-  /** Narrow to one transaction, which also sends its snapshot first, or to one target. */
+  /** Filters by one transaction or one target. With a transaction, its snapshot is sent first. */
   readonly transaction?: string;
   readonly target?: string;
   readonly signal: AbortSignal;
 }
 
 /**
- * Events as they happen, over the death of the daemon: after a lost connection it asks again with Last-Event-ID, and a
- * daemon that no longer has those events sends a snapshot. Whatever else is answered is told as `lost` and asked again;
- * it ends when `signal` aborts.
+ * Streams live events and survives a daemon crash. After a lost connection it reconnects with Last-Event-ID, and a
+ * daemon that no longer has those events sends a snapshot. Any other response is reported as `lost` and retried. The
+ * stream ends when `signal` aborts.
  */
 export async function* follow(request: FollowRequest): AsyncGenerator<Followed> {
   let last: string | null = null;
@@ -53,7 +56,7 @@ export async function* follow(request: FollowRequest): AsyncGenerator<Followed> 
           }
         }
       } catch {
-        // The connection broke: the loop asks again from the last id.
+        // The connection broke. The loop reconnects from the last id.
       }
     } else {
       const answer = await readAnswer<never>({ socket: request.socket, path }, opened.value);

@@ -5,10 +5,10 @@ import { API_HEADER, API_VERSION } from '../api.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 
-// Not imported: a module that imports node:http loads fetch and WebSocket with it, 15 ms and 13 MB.
+// Not imported, because importing node:http also loads fetch and WebSocket, which costs 15 ms and 13 MB.
 const { request } = process.getBuiltinModule('node:http');
 
-/** Longest answer that is read into memory; a plan of 10,000 files stays far below. */
+/** The largest response that is read into memory. A plan with 10,000 files is far smaller. */
 const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 
 export interface ApiRequest {
@@ -16,13 +16,15 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: unknown;
-  /** In place of `body`: see `upload`. */
+  /** Used instead of `body`. See `upload`. */
   readonly bytes?: AsyncIterable<Uint8Array>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Opens one request over the daemon's Unix socket; refused when nobody answers or another API version does. */
+/**
+ * Opens one request over the daemon's Unix socket. Returns a refusal if no daemon responds or the API version differs.
+ */
 export async function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
   if (typeof ask.socket === 'string') return send(ask, { socketPath: ask.socket });
   const connection = await ask.socket.connect(ask.signal);
@@ -73,21 +75,21 @@ function pour(bytes: AsyncIterable<Uint8Array>, outgoing: ClientRequest): void {
   outgoing.on('close', () => source.destroy());
   outgoing.on('response', (response) => {
     source.unpipe(outgoing);
-    // An early answer leaves the request unfinished, and its connection good for nothing else.
+    // An early response leaves the request unfinished, so its connection cannot be reused.
     if (!outgoing.writableEnded) response.on('close', () => outgoing.destroy());
   });
   outgoing.flushHeaders();
   source.pipe(outgoing);
 }
 
-/** One request, one JSON answer. */
+/** Sends one request and returns its JSON response. */
 export const askJson = <T>(ask: ApiRequest): Promise<Answer<T>> =>
   ofOneAlive(ask, async (asked) => {
     const opened = await open(asked);
     return opened.ok ? readAnswer(asked, opened.value) : opened;
   });
 
-/** An answer is waited for as long as the daemon says anything at all. */
+/** Waits for a response as long as the daemon still responds to liveness checks. */
 const ofOneAlive = <T>(ask: ApiRequest, work: (ask: ApiRequest) => Promise<Answer<T>>): Promise<Answer<T>> =>
   whileAlive({
     work: (signal) =>
@@ -99,7 +101,7 @@ const ofOneAlive = <T>(ask: ApiRequest, work: (ask: ApiRequest) => Promise<Answe
     silent: (silentMs) => silent(ask.socket, silentMs),
   });
 
-/** The JSON of an answer, or the refusal that it carries. */
+/** Returns the JSON of a response, or the refusal that it carries. */
 export async function readAnswer<T>(
   ask: Pick<ApiRequest, 'socket' | 'path'>,
   response: IncomingMessage,
@@ -116,7 +118,7 @@ export async function readAnswer<T>(
   return { ok: false, refusal: refusal as never };
 }
 
-/** One request, one text answer, such as the metrics. */
+/** Sends one request and returns its text response, such as the metrics. */
 export const askText = (ask: ApiRequest): Promise<Answer<string>> =>
   ofOneAlive(ask, async (asked) => {
     const opened = await open(asked);
@@ -160,7 +162,7 @@ const unreachable = (socket: DaemonAddress, error: unknown): Answer<never> => ({
   refusal: whyTunnelIsDown(socket) ?? daemonUnreachable(nameOfAddress(socket), error),
 });
 
-/** The refusal for an error of the connection to a daemon. */
+/** Converts a daemon connection error into a refusal. */
 export function daemonUnreachable(socket: string, error: unknown): RefusalAnswer {
   const code = (error as NodeJS.ErrnoException).code;
   const why =

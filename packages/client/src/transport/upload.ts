@@ -3,8 +3,8 @@ import { askJson } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 
 /**
- * Sends a stream of bytes and answers the route's JSON. `bytes` is read only as fast as the daemon takes it, and no
- * further once the daemon has answered. If it throws, the daemon sees an upload that broke off, never a shorter one.
+ * Sends a byte stream and returns the route's JSON. Reads `bytes` only as fast as the daemon accepts them, and stops
+ * once the daemon responds. If `bytes` throws, the daemon sees an aborted upload, never a shorter complete one.
  */
 export async function upload<T>(
   socket: DaemonAddress,

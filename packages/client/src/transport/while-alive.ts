@@ -1,20 +1,20 @@
 import { pause } from './pause.ts';
 
-/** A daemon that works answers a small question at once, however long it takes to answer another. */
+/** A working daemon responds to a small request at once, however long another request takes. */
 const PULSE_MS = 10_000;
 
 export interface Pulse<T> {
-  /** Resolves when the daemon said anything at all, or can be seen to be gone. */
+  /** Resolves when the daemon sends any response, or is confirmed gone. */
   readonly beat: (signal: AbortSignal) => Promise<unknown>;
   readonly work: (signal: AbortSignal) => Promise<T>;
-  /** The answer for one that is there and says nothing for `silentMs`. */
+  /** The result to return if the daemon exists but has not responded for `silentMs`. */
   readonly silent: (silentMs: number) => T;
   readonly everyMs?: number;
 }
 
 /**
- * Waits for an answer for as long as the daemon lives. A process that is stopped, or hangs, keeps its socket open, and
- * the system takes connections for it: without a second question nobody could tell it from one that is at work.
+ * Waits for a response as long as the daemon is alive. A suspended or hung process keeps its socket open, and the
+ * system still accepts connections for it. Only a second request can distinguish it from a busy one.
  */
 export async function whileAlive<T>({ beat, work, silent, everyMs = PULSE_MS }: Pulse<T>): Promise<T> {
   const over = new AbortController();

@@ -7,12 +7,12 @@ export interface WindowsCommand {
   readonly windowsVerbatimArguments: boolean;
 }
 
-/** Within quotes cmd.exe still acts on these, and no escape holds through every batch file. */
+/** cmd.exe interprets these even inside quotes, and no escape works for every batch file. */
 const UNQUOTABLE = /["%\r\n]/;
 
 /**
- * How Windows starts a program with these words. Only cmd.exe runs a batch file, and it reads one line of text: each
- * word is quoted so that it stays one word, and a word that cannot be is a fault.
+ * The Windows command for a program and its arguments. A batch file runs through cmd.exe, which parses one line of
+ * text, so each argument is quoted. An argument that cannot be quoted is an error.
  */
 export function windowsCommand(program: string, words: readonly string[]): WindowsCommand | { readonly fault: string } {
   if (!/^[a-z]:\\.*\.(?:cmd|bat)$/i.test(program)) return { program, words, windowsVerbatimArguments: false };

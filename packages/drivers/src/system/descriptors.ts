@@ -5,8 +5,8 @@ import { ON_WINDOWS } from '@idunn/kernel';
 const CLOSE_ON_EXEC = 0o2000000;
 
 /**
- * Descriptors that this process was started with and would hand on to whatever it starts: Node closes only the lowest
- * of them. Its own are all closed on exec.
+ * The inherited descriptors that child processes would inherit too. Node sets close-on-exec on its own, but only on the
+ * lowest inherited ones.
  */
 export function handedOn(): readonly number[] {
   if (ON_WINDOWS) return [];
@@ -26,7 +26,7 @@ function closesOnExec(descriptor: number): boolean {
 
 type Stdio = 'ignore' | 'pipe' | number;
 
-/** `stdio` for `spawn` with `nothing`, a descriptor of /dev/null, in place of everything that would be handed on. */
+/** Builds `stdio` for `spawn`, replacing each descriptor that would leak with `nothing`, a descriptor of /dev/null. */
 export function onlyThese(stdio: readonly Stdio[], nothing: number): Stdio[] {
   const all: Stdio[] = [...stdio];
   for (const descriptor of handedOn()) {

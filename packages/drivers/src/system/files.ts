@@ -19,7 +19,7 @@ import { libc, makePrivate } from '@idunn/kernel/ownership';
 import { SMALL_FILE_BYTES } from '@idunn/release';
 import { isErrno } from './errors.ts';
 
-/** How the name of a file ends that is still written; one that stays belonged to a daemon that died. */
+/** The suffix of a file that is still being written. A leftover one comes from a daemon that died. */
 export const DRAFT = '.draft';
 
 /** Makes a private directory and those above it that are missing. */
@@ -27,7 +27,7 @@ export async function makeDirectory(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
 }
 
-/** Puts a private file in place whole: written beside, then renamed. What was there before is replaced. */
+/** Writes a private file atomically, by renaming a draft over any existing file. */
 export async function placePrivate(file: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   const draft = `${file}${DRAFT}`;
   await placeDraft(draft, content, owner);
@@ -35,13 +35,13 @@ export async function placePrivate(file: string, content: string | Uint8Array, o
   else renameSync(draft, file);
 }
 
-/** Whom a file is for, where it is not for this user. */
+/** A file's owner, if not the current user. */
 export interface FileOwner {
   readonly uid: number;
   readonly gid: number;
 }
 
-/** What lies there is a leftover, or a link that somebody put there for us to follow. */
+/** Deletes any existing draft first, because it could be a link planted for us to follow. */
 async function placeDraft(draft: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   removeDraft(draft);
   await writeDraft(draft, content, owner);
@@ -70,11 +70,11 @@ function removeDraft(draft: string): void {
 }
 
 /**
- * Creates a private file that must not be there yet; `false` when it is. It appears whole or not at all, whenever its
- * writer dies (I6).
+ * Creates a private file exclusively; returns `false` if it exists. It appears complete or not at all, even after a
+ * crash (I6).
  */
 export async function createPrivate(file: string, content: string): Promise<boolean> {
-  // A name of its own: two who create at once must not write into each other's draft.
+  // A unique name, so that two concurrent creators do not share a draft.
   const draft = `${file}.${randomUUID()}${DRAFT}`;
   await writeDraft(draft, content);
   try {
@@ -101,14 +101,14 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
 /** Largest file of an activation, in bytes. */
 const FILE_LIMIT_BYTES = 16_777_216;
 
-/** The text of a file of an activation, whose program may have put anything there; `null` when it is not there. */
+/** Reads an activation's file as untrusted input, because the program may have replaced it. `null` if it is missing. */
 export async function readIfThere(file: string): Promise<string | null> {
   return (await readPlainFile(file, { limitBytes: FILE_LIMIT_BYTES }))?.toString('utf8') ?? null;
 }
 
 /**
- * The same at once, for the few small files that the authority relies on: they lie in a directory of its own, and a
- * thousand of them are read when it begins.
+ * The synchronous variant, for the small files in Idunn's private directory. The daemon reads a thousand of them at
+ * startup.
  */
 export const readOwnIfThere = (file: string): string | null =>
   readPlainFileSync(file, { limitBytes: FILE_LIMIT_BYTES })?.toString('utf8') ?? null;
@@ -121,7 +121,7 @@ export async function unlinkIfThere(file: string): Promise<void> {
   }
 }
 
-/** Removes an empty directory; one that is gone, or holds what is not ours, is left. */
+/** Removes a directory if it exists and is empty. */
 export async function removeEmpty(directory: string): Promise<void> {
   try {
     await rmdir(directory);
@@ -134,7 +134,8 @@ const run = promisify(execFile);
 
 /** Makes a private fifo; one that is there already is kept. */
 export async function makeFifo(path: string): Promise<void> {
-  // Starting a program costs the daemon 10 ms. It is left for where the call is missing or fails, and says why.
+  // Prefer the system call, because spawning `mkfifo` costs 10 ms. The program is the fallback, and explains any
+  // failure.
   if (libc()?.mkfifo(path, 0o600) === 0) return;
   try {
     await run('mkfifo', ['-m', '600', path], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
@@ -145,6 +146,6 @@ export async function makeFifo(path: string): Promise<void> {
 
 const isFifo = async (path: string): Promise<boolean> => (await lstat(path)).isFIFO();
 
-/** Never through a link. */
+/** Does not follow symbolic links. */
 export const isDirectory = (path: string): boolean =>
   lstatSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;

@@ -1,4 +1,4 @@
-/** Sets a value as the newest of a map that keeps `limit` of them: beyond it the oldest goes. */
+/** Inserts a value as the newest entry, and evicts the oldest beyond `limit`. */
 export function keepNewest<V>(map: Map<string, V>, key: string, value: V, limit: number): void {
   map.delete(key);
   map.set(key, value);

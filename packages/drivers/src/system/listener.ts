@@ -22,13 +22,13 @@ export function parseListeners(text: string): ReadonlyMap<string, readonly strin
 
 const listeners = sharedRead(async () => parseListeners(await readFile('/proc/net/unix', 'utf8')));
 
-/** The paths that sockets of this network namespace were bound to. Anybody can choose them, and some are gone. */
+/** The paths of listening sockets in this network namespace. Any process can choose them, and some no longer exist. */
 export const listeningPaths = async (): Promise<readonly string[]> =>
   [...(await listeners()).keys()].filter((path) => path.startsWith('/'));
 
 /**
- * Whether what listens on a socket path is among the process's own descriptors. Every listener on the path must
- * be: one that was unlinked and replaced still shows. Another user can make it answer `foreign`, so ask `peerOf` first.
+ * Whether the process owns every listener on a socket path; an unlinked and replaced one still shows. Another user can
+ * force the result `foreign`, so try `peerOf` first.
  */
 export async function listenerOwner(pid: number, path: string): Promise<ListenerOwner> {
   const inodes = (await listeners()).get(path) ?? [];

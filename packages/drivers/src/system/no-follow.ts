@@ -9,8 +9,8 @@ import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 export const JOURNAL_MAGIC = Buffer.from('d9d505f920a163d7', 'hex');
 
 /**
- * Pins a directory below a state root, through no symbolic link; `null` when it is not there. `make` is asked for each
- * that is missing on the way.
+ * Pins a directory below a state root without following symbolic links; `null` if it is missing. `make` is called for
+ * each missing component.
  */
 export function pinDirectory(
   root: string,
@@ -44,8 +44,8 @@ const placeOf = ({ path }: SyncPinned): string => (ON_WINDOWS ? resolve(path) : 
 export const SIDE_FILES = ['-wal', '-shm', '-journal'] as const;
 
 /**
- * Opens a database in a pinned directory. SQLite takes no descriptor and resolves links by itself, so what it opened is
- * held against what was pinned before it reads a page.
+ * Opens a database in a pinned directory. SQLite takes no descriptor and resolves links itself, so the opened path is
+ * compared with the pinned one before any page is read.
  */
 export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   using file = pinFile(name);
@@ -53,7 +53,7 @@ export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   const path = placeOf(file);
   for (const side of SIDE_FILES) {
     using beside = pinFile(`${name}${side}`);
-    // As root SQLite gives these to the database's owner.
+    // Refuse hard links: as root, SQLite changes the owner of side files to the database's.
     if (beside !== null && beside.status.nlink > 1) throw new Error(`${path}${side} has ${beside.status.nlink} links`);
     if (beside !== null && side === '-journal' && namesSuperJournal(beside))
       throw new Error(`${path}${side} names another file`);
@@ -66,7 +66,7 @@ export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   throw new Error(`${path} was replaced while it was opened`);
 }
 
-/** SQLite deletes the file that such a journal names, wherever it lies. */
+/** SQLite would delete the file that such a journal names, wherever it is. */
 function namesSuperJournal({ path, status }: SyncPinned): boolean {
   const end = Buffer.alloc(JOURNAL_MAGIC.length);
   const descriptor = openSync(path, 'r');

@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '@idunn/kernel';
 
-/** By default, work that takes longer is given up, in milliseconds. */
+/** The default timeout. */
 const LIMIT_MS = 600_000;
-/** Of what it says, so much is listened to, in characters. */
+/** The limit on captured output, in characters. */
 const SAID_LIMIT = 262_144;
 
 export interface CopyContext {
-  /** Whose copy it is: in the program's environment, so that a later daemon finds it. */
+  /** The id to put into the program's environment, so that a later daemon can find it. */
   readonly activation: string;
   readonly timers: Timers;
   readonly signal: AbortSignal;
@@ -20,7 +20,9 @@ export interface Failed {
   readonly because: string;
 }
 
-/** Runs one of our programs, with JSON on both sides. Never throws for what the disk or that process does. */
+/**
+ * Runs one of Idunn's helper programs with JSON input and output. Disk and process failures are returned, not thrown.
+ */
 export function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
   const { activation, timers, signal, limitMs = LIMIT_MS } = context;
   const file = fileURLToPath(program);

@@ -1,6 +1,6 @@
 /**
- * Acts on every item, on at most `width` at once. After a failure nothing more is begun, and it throws only when all
- * that was begun has ended.
+ * Runs `act` on every item, at most `width` at once. After a failure it starts no more, and throws once the running
+ * ones have finished.
  */
 export async function sideBySide<T>(
   items: Iterable<T> | AsyncIterable<T>,

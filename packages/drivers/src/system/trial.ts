@@ -1,4 +1,4 @@
-/** What trying an outside system shows, for `doctor` and `setup`. */
+/** The result of testing an outside system, for `doctor` and `setup`. */
 export type DriverTrial =
   | {
       readonly kind: 'usable';

@@ -6,7 +6,7 @@ import { tcpPort } from './described.ts';
 
 // The format is that of https://docs.docker.com/reference/compose-file/services/.
 
-/** A variable's default stands in for it: the shell and the `.env` file of a developer are not here. */
+/** Replaces each variable with its default, because a developer's shell and `.env` file are not available. */
 const filled = (text: string): string =>
   text
     .split('$$')
@@ -68,7 +68,7 @@ const service = z.object({
 
 export interface ComposeService extends Omit<z.infer<typeof service>, 'ports' | 'expose'> {
   readonly name: string;
-  /** Inside the container. */
+  /** The ports inside the container. */
   readonly ports: readonly number[];
 }
 

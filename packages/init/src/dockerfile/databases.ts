@@ -3,7 +3,7 @@ import type { Store, Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
-/** The SQLite files whose place the program takes from a variable that neither image nor compose file sets. */
+/** The SQLite files whose path the program reads from a variable that neither the image nor the compose file sets. */
 export function databasesOf({
   found,
   image,

@@ -8,13 +8,13 @@ import {
   jsonWords,
 } from '@idunn/kernel/dockerfile';
 
-/** A value, and the line that says it, as `FILE:LINE`. */
+/** A value, and the line that defines it as `FILE:LINE`. */
 export interface Stated<T> {
   readonly value: T;
   readonly where: string;
 }
 
-/** What a Dockerfile says of its image. What its base image says is not known before the build. */
+/** What a Dockerfile declares about its image. The base image's settings are unknown before the build. */
 export interface Described {
   /** The repository of the base image; `null` for `scratch`. */
   readonly base: string | null;
@@ -27,7 +27,7 @@ export interface Described {
   readonly healthcheck: Stated<string> | null;
 }
 
-/** The wanted stage after those that it is built on. */
+/** The wanted stage, preceded by the stages that it is built on. */
 const lineage = (stage: BuildStage): readonly BuildStage[] =>
   stage.base.kind === 'stage' ? [...lineage(stage.base.stage), stage] : [stage];
 
@@ -82,7 +82,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
 
 const quote = (word: string): string => JSON.stringify(word);
 
-/** The port of `80` or `80/tcp`; none for any other word. */
+/** Parses the port of `80` or `80/tcp`. Empty for anything else. */
 export function tcpPort(word: string): readonly number[] {
   const port = Number(/^(\d+)(?:\/tcp)?$/i.exec(word)?.[1]);
   return port >= 1 && port <= 65_535 ? [port] : [];

@@ -4,14 +4,14 @@ import type { Doubt } from '../model.ts';
 import { type ComposeService, readCompose } from './compose.ts';
 import { COMPOSE_FILES, DOCKERFILES } from './files.ts';
 
-/** What the repository says of containers. Paths are from the directory that is looked at. */
+/** What the repository declares about containers. Paths are relative to the inspected directory. */
 export interface Findings {
   readonly dockerfile: { readonly path: string; readonly text: string } | null;
   readonly composeFile: string | null;
   /** The service of the compose file that is built from that Dockerfile. */
   readonly service: ComposeService | null;
   readonly others: readonly ComposeService[];
-  /** What the compose file leaves to a person, however the service is built. */
+  /** Parts of the compose file that the user must handle, regardless of how the service is built. */
   readonly doubts: readonly Doubt[];
 }
 

@@ -4,7 +4,7 @@ import type { Store } from '../model.ts';
 import type { Described } from './described.ts';
 import type { Findings } from './find.ts';
 
-/** What the repository says of the program in an image. */
+/** What the repository declares about the program in an image. */
 export interface Known {
   readonly found: Findings;
   readonly image: Described;

@@ -5,7 +5,7 @@ import { type Described, type Stated, tcpPort } from './described.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
 
-/** Base images that listen without a word in the Dockerfile. */
+/** Base images that listen on a port which the Dockerfile does not mention. */
 const SERVERS: readonly (readonly [RegExp, number])[] = [
   [/\/(?:nginx-unprivileged|tomcat|jetty)$/, 8_080],
   [/\/(?:nginx|httpd|caddy|wordpress)$/, 80],
@@ -15,7 +15,7 @@ const LOCAL_URL = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|
 const SPEAKS_HTTP = /\b(?:curl|wget|https?)\b/;
 const PORT_WORD = /(?:--port[= ]|\s-p ?|(?:0\.0\.0\.0|\[::\]|\s):)(\d{2,5})\b/;
 
-/** A value with what it rests on. */
+/** A value with the evidence for it. */
 export interface Reasoned<T> {
   readonly value: T;
   readonly guesses: readonly Guess[];

@@ -21,8 +21,8 @@ const START_ENGINE =
   'fleet.toml.';
 
 /**
- * The Dockerfile, if an engine answers and nothing was asked that only the stack can do; otherwise `byStack`. The
- * proposal says which it took.
+ * Proposes the Dockerfile if a container engine responds and no option requires the stack. Otherwise uses `byStack`.
+ * The proposal says which it chose.
  */
 export function chooseBuilder(
   facts: Facts,

@@ -8,7 +8,7 @@ import { IMAGE_FILES } from './files.ts';
 
 const ANSWER_MS = 5_000;
 
-/** Asks the fleet's container engine whether it is there, if the repository has a use for one. */
+/** Pings the fleet's container engine, if the repository has files that need one. */
 export async function readEngine(
   { tracked }: Pick<Facts, 'tracked'>,
   fleet: string | null,

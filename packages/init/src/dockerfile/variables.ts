@@ -3,7 +3,7 @@ import type { Doubt, Proposal, Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
-/** What the program is told beside the image's own variables, and what it reads that nothing sets. */
+/** The variables that the program gets in addition to the image's own, and those that it reads but nothing sets. */
 export function variablesOf(
   { found, image, settings, readVariables }: Known,
   databases: readonly Variable[],

@@ -7,7 +7,7 @@ import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
-/** A volume there keeps nothing that the next build needs. */
+/** A volume at these paths holds nothing that the next build needs. */
 const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 
 const BY_PROGRAM = 'the program';
@@ -68,7 +68,7 @@ export function volumesOf(
     ({ kind, mount }) =>
       kind === 'sqlite' && mount !== undefined && !kept.some((one) => isWithin(at(mount), one.value)),
   );
-  // A volume that the image, the compose file or the user names may well hold such a database.
+  // A volume that the image, the compose file or the user names probably holds such a database.
   const unplaced = kept.every(({ where }) => where === BY_PROGRAM)
     ? usual.filter(({ id, kind, mount }) => kind === 'sqlite' && !mount && databases.every((one) => one.id !== id))
     : [];

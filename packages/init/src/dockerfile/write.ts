@@ -7,7 +7,7 @@ const tableOf = (fields: readonly string[]): string => `{ ${fields.join(', ')} }
 const fieldsOf = (values: readonly (readonly [string, string])[]): readonly string[] =>
   values.map(([name, value]) => `${keyOf(name)} = ${quoted(value)}`);
 
-/** What `[service]` says of an image. `prefix` is the program's directory, from the tree's top. */
+/** The `[service]` lines for an image. `prefix` is the program's directory, relative to the top of the tree. */
 export function imageLines(image: ProposedImage, prefix: string): readonly string[] {
   const { dockerfile, stage, args, entrypoint, port } = image;
   const context = posix.join(prefix, image.context);
@@ -26,7 +26,10 @@ export function imageLines(image: ProposedImage, prefix: string): readonly strin
   ];
 }
 
-/** The binding's grant of the build. A file of certificates on this machine would be missing in the image. */
+/**
+ * The binding's grant for the build. Omits paths, because a certificate file on this machine would be missing in the
+ * image.
+ */
 export function imageRunnerText({ registries }: ProposedImage, { network }: Facts): string {
   const variables = network.filter(([, value]) => !value.startsWith('/'));
   return [

@@ -4,7 +4,7 @@ import type { Framework } from './framework.ts';
 
 const ADAPTER = '@astrojs/node';
 
-/** Only Astro with an adapter builds a server; without one it is a static release. */
+/** Astro builds a server only with an adapter. Without one it is a static release. */
 export const astro: Framework = {
   name: 'Astro',
   language: 'node',

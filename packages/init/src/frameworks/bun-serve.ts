@@ -2,7 +2,7 @@ import { anyOf, evidence, sources } from '../facts.ts';
 import { packageManager } from '../stacks/node/managers.ts';
 import type { Framework } from './framework.ts';
 
-/** Bun also serves a default export that has `fetch`, as an app of Hono is. */
+/** Bun also serves a default export that has `fetch`, such as a Hono app. */
 const SERVES = anyOf(/\bBun\.serve\(/, /\bserve\b[^}]*\}\s*from\s*["']bun["']/, /\bnew Hono\b/);
 
 /** Bun's own server listens at PORT, unless the source names a port. */

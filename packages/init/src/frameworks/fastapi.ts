@@ -16,7 +16,7 @@ export const fastApi: Framework = {
   settings: (facts) => ({ ...healthOf(facts), ...secretKeyOf(facts) }),
 };
 
-/** A route of a router may have a prefix, so only those of the application itself count. */
+/** A router's route may have a prefix, so only the application's own routes count. */
 function healthOf(facts: Facts): Pick<FrameworkSettings, 'health'> {
   const own = evidence(sources(facts), /^@app\.get\(\s*["'](\/(?:api\/)?(?:healthz?|livez|readyz|ping)\/?)["']/m);
   if (own !== null) return { health: { path: own.match[1] ?? '/', because: `${own.where} names it` } };
@@ -24,7 +24,7 @@ function healthOf(facts: Facts): Pick<FrameworkSettings, 'health'> {
   return { health: { path: '/openapi.json', because: 'FastAPI serves its schema there' } };
 }
 
-/** The key by which tutorials of FastAPI and Flask sign sessions and tokens. */
+/** The key with which FastAPI and Flask tutorials sign sessions and tokens. */
 export function secretKeyOf(facts: Facts): Pick<FrameworkSettings, 'generatedSecrets'> {
   const read = evidence(
     sources(facts),

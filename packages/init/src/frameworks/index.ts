@@ -15,7 +15,9 @@ import { rails } from './rails/rails.ts';
 import { springBoot } from './spring-boot/spring-boot.ts';
 import { svelteKit } from './sveltekit.ts';
 
-/** Where two disagree, the earlier wins. Those of other languages precede Node's, which may only build assets. */
+/**
+ * If two disagree, the earlier wins. Frameworks of other languages precede Node's, which may only be building assets.
+ */
 export const FRAMEWORKS: readonly Framework[] = [
   django,
   fastApi,

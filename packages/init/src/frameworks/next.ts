@@ -22,7 +22,7 @@ export const next: Framework = {
   settings: (facts) => ({
     variables: [{ name: 'NEXT_TELEMETRY_DISABLED', value: '1', why: 'Next.js would write and send usage data' }],
     buildVariables: { NEXT_TELEMETRY_DISABLED: '1' },
-    // Some versions install TypeScript at their start to read the configuration.
+    // Some versions install TypeScript at startup to read the configuration.
     keepsDevelopmentPackages: firstTracked(facts, CONFIGS)?.endsWith('ts') === true,
     scratch: ['.next/cache'],
   }),

@@ -1,6 +1,6 @@
 import type { Doubt, Guess, Store, Variable } from '../model.ts';
 
-/** The state that a framework's settings name, and the variables that lead the framework to it. */
+/** The state that a framework's settings name, and the variables that point the framework to it. */
 export interface SettingsState {
   readonly stores: Store[];
   readonly variables: Variable[];
@@ -10,7 +10,7 @@ export interface SettingsState {
 
 export const emptyState = (): SettingsState => ({ stores: [], variables: [], guesses: [], doubts: [] });
 
-/** Adds a store under a free id and path, unless one is mounted there already. Answers the store that holds it. */
+/** Adds a store with a free id and path, unless one is already mounted there. Returns the store that holds the path. */
 export function withStore(
   { stores, guesses }: Pick<SettingsState, 'stores' | 'guesses'>,
   store: Omit<Store, 'id'>,

@@ -16,7 +16,7 @@ const unbuilt = ({ what, remedy }: Doubt): Doubt => ({
   remedy: `${remedy} Then run idunn init again.`,
 });
 
-/** The script `build` of package.json makes the CSS and JavaScript of a program in Python or Go. */
+/** The `build` script of package.json builds the CSS and JavaScript of a Python or Go program. */
 export function assetsOf(facts: Facts, language: Language | null): StackBuild & { readonly lastSteps: BuildStep[] } {
   const hasAssets = (language === 'python' || language === 'go') && scriptOf(facts, 'build') !== null;
   if (!hasAssets) return { ...NO_STEPS, lastSteps: [] };

@@ -1,8 +1,8 @@
 import type { BuildStep, Guess } from '../model.ts';
 
-/** A command and the `&&` or `;` after it, where it has nothing else that a shell reads. */
+/** A command and the `&&` or `;` after it, if it has no other shell syntax. */
 const LEADING = /\s*([\w./:=@ -]+?)\s*(&&|;)\s*/gy;
-/** Words of commands that write beside the code. */
+/** Words that mark commands which write next to the code. */
 const BUILDS = /(?<= )(?:collectstatic|compilemessages|compress|compile|build|assets:precompile)(?= |$)/;
 
 export interface BuildCommand {
@@ -11,10 +11,10 @@ export interface BuildCommand {
   readonly mayFail: boolean;
 }
 
-/** Takes the commands that build out of a start line: at its start, a release is read-only. */
+/** Removes the build commands from a start line, because a release is read-only when it starts. */
 export function withoutBuilds(line: string): { readonly line: string; readonly builds: readonly BuildCommand[] } {
   const builds: BuildCommand[] = [];
-  // Later commands depend on what these leave in the shell.
+  // Later commands depend on the shell state that these leave.
   if (/(?:^|[;&]\s*)(?:cd|export|source|\.)\s/.test(line)) return { line, builds };
   const rest = line.replace(/;$/, '').replaceAll(LEADING, (whole, command: string, after: string) => {
     if (!BUILDS.test(command)) return whole;
@@ -24,7 +24,7 @@ export function withoutBuilds(line: string): { readonly line: string; readonly b
   return { line: builds.length === 0 ? line : rest, builds };
 }
 
-/** A step for each command that no step runs already. `directories` hold the installed programs. */
+/** A step for each command that no existing step runs. `directories` hold the installed programs. */
 export function stepsOfBuilds(
   builds: readonly BuildCommand[],
   known: readonly BuildStep[],

@@ -9,7 +9,7 @@ export interface NamedPackage {
 }
 
 const GRADLE = /^\s*(?:implementation|runtimeOnly|api)\b[^"'\n]*["'][\w.-]+:([\w.-]+)/gm;
-/** Each manifest, what in it does not count in production, and how it names a package. */
+/** For each manifest: its path, the parts that do not apply in production, and the pattern of a package name. */
 const MANIFESTS: readonly (readonly [path: RegExp, ignored: RegExp, names: RegExp])[] = [
   [
     /^Gemfile$/,
@@ -27,7 +27,7 @@ const MANIFESTS: readonly (readonly [path: RegExp, ignored: RegExp, names: RegEx
   [/^Cargo\.toml$/, /^\[(?![^\]\n]*(?<![\w-])dependencies\]).*\n(?:(?!\[).*\n?)*/gm, /^([\w-]+)(?:\.\w+)?\s*=/gm],
 ];
 
-/** What the manifests of all languages name for production. */
+/** The production dependencies in the manifests of all languages. */
 export function dependenciesOf(facts: Facts): readonly NamedPackage[] {
   const inFile = (where: string, names: readonly string[]): NamedPackage[] => names.map((name) => ({ name, where }));
   return [

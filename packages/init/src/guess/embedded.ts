@@ -1,10 +1,10 @@
 import { evidence, type Facts, placeOf, sources } from '../facts.ts';
 import type { Guess, ProposedCapability, Store } from '../model.ts';
 
-/** What an embedded program says of itself in its sources, in the words of the workload package. */
+/** What an embedded program declares in its sources through the workload package. */
 export interface Contract {
   readonly stores: readonly Store[];
-  /** `null` where the sources name none. */
+  /** `null` if the sources name none. */
   readonly schema: string | null;
   readonly capabilities: readonly ProposedCapability[];
   readonly guesses: readonly Guess[];

@@ -1,6 +1,6 @@
 import { type Facts, isShell, placeOf, sources } from '../facts.ts';
 
-/** A variable that the program reads, where, and the text that stands in for it when it is not set. */
+/** A variable that the program reads, where it reads it, and its default value. */
 export interface ReadVariable {
   readonly name: string;
   readonly where: string;
@@ -24,7 +24,7 @@ const READS: readonly RegExp[] = [
   new RegExp(`\\bSystem\\.getenv\\("${NAME}"\\)`, 'g'),
   new RegExp(`\\bENV(?:\\.fetch\\(|\\[)["']${NAME}["'](?:\\s*,\\s*["']([^"'\\n]*)["'])?`, 'g'),
 ];
-/** What a script of the shell does not do without, by the names that say what they are for. */
+/** The variables that a shell script needs, recognized by names that show their purpose. */
 const IN_SHELL: readonly RegExp[] = [
   /\$\{?((?:[A-Z]+_)*(?:PORT|HOST))\b(?::?-([^}]*))?/g,
   /\$\{?((?:[A-Z]+_)*(?:DATABASE|DB|SQLITE)_(?:PATH|FILE|URL))\b(?::?-([^}]*))?/g,
@@ -38,8 +38,8 @@ const SQLITE_DEFAULT =
   /^(?:[^\n;]|(?<=(?:[\\(,]|\bor|\|\||\?\?)\r?)\n)*?(?:\bor|\|\||\?\?|,)[\s\\]*f?["'`](sqlite(?:\+\w+)?:[^"'`\n]*)/;
 
 /**
- * Every environment variable that the sources read, each once, where it is read first. Without `withScripts`, shell
- * scripts do not count: they then only install or develop the program.
+ * Every environment variable that the sources read, once each, with its first location. Without `withScripts`, shell
+ * scripts are ignored, because they then only install or develop the program.
  */
 export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
   const found = new Map<string, ReadVariable>();
@@ -82,10 +82,10 @@ export type Purpose =
 
 /** The address of a server that the program connects to. */
 const OF_A_SERVER = /(?:^|_)(?:DB|DATABASE|SQL|PG|POSTGRES(?:QL)?|MYSQL|MONGO(?:DB)?|REDIS|SMTP|E?MAIL)_(?:HOST|PORT)$/;
-/** A switch, or an address at which the program does not listen. */
+/** A flag, or an address that the program does not listen on. */
 const NOT_TO_LISTEN =
   /(?:^|_)(?:USE|FORWARDED|PROXY|ALLOWED|TRUSTED|PUBLIC|EXTERNAL|REMOTE|UPSTREAM|ASSET|CDN)_(?:\w+_)?(?:HOST|PORT)$/;
-/** A setting that is about a secret, and is none. */
+/** A setting that concerns a secret but is not one. */
 const ABOUT_A_SECRET = /_(?:ENDPOINT|TTL|LIFETIME|EXPIRY|EXPIRES_IN|TIMEOUT|LENGTH|ALGORITHM|ENABLED)$/;
 
 export function purposeOf(name: string): Purpose {
@@ -101,7 +101,7 @@ export function purposeOf(name: string): Purpose {
   return KNOWN.has(upper) ? 'known' : 'other';
 }
 
-/** Variables that come with a value of ours, or that a program may do without. */
+/** Variables that Idunn sets itself, or that a program can do without. */
 const KNOWN: ReadonlySet<string> = new Set([
   'NODE_ENV',
   'NODE_OPTIONS',

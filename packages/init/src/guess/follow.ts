@@ -10,10 +10,10 @@ import { startScript } from './start-script.ts';
 import { ALONE, relative, type Started } from './started.ts';
 import { unwrapped } from './unwrap.ts';
 
-/** Scripts that start scripts. */
+/** How deeply scripts may start other scripts. */
 const DEPTH = 8;
 
-/** Follows a command through scripts of npm and of the shell to the program; `null` where it cannot be followed. */
+/** Follows a command through npm and shell scripts to the program. `null` if it cannot be followed. */
 export function startedBy(facts: Facts, { argv, variables }: CommandLine, depth = 0): Started | null {
   if (!argv[0] || depth > DEPTH) return null;
   const deeper = (line: CommandLine): Started | null => startedBy(facts, line, depth + 1);
@@ -21,7 +21,7 @@ export function startedBy(facts: Facts, { argv, variables }: CommandLine, depth 
   return found === null ? null : { ...found, variables: [...variables, ...found.variables] };
 }
 
-/** The same for a line of `file` that a shell would run. */
+/** Like `startedBy`, for a shell line from `file`. */
 export const startedByLine = (facts: Facts, command: string, file: string): Started | null =>
   lineOf(command, file, (line) => startedBy(facts, line));
 
@@ -55,7 +55,10 @@ function programOf(facts: Facts, program: string, rest: readonly string[]): Star
   return interpreted(facts, program, rest);
 }
 
-/** A committed file that is executed: a script by the program of its first line, which the binding then pins. */
+/**
+ * A committed file that is executed. A script runs under the interpreter in its shebang line, which the binding then
+ * pins.
+ */
 function executed(facts: Facts, path: string, args: readonly string[]): Started | null {
   const [, line] = /^#![ \t]*(.*)/.exec(textOf(facts, path) ?? '') ?? [];
   if (line === undefined) return binary(path, args);
@@ -65,7 +68,7 @@ function executed(facts: Facts, path: string, args: readonly string[]): Started 
   return interpreted(facts, interpreter, [...flags, path, ...args]);
 }
 
-/** With the files beside it. */
+/** A binary that is sealed together with the files next to it. */
 const binary = (path: string, args: readonly string[]): Started => ({
   ...ALONE,
   service: { artifact: 'app', path, interpreter: null },
@@ -73,7 +76,7 @@ const binary = (path: string, args: readonly string[]): Started => ({
   language: null,
 });
 
-/** Where npm links to the programs of dependencies, which are files of Node's. */
+/** The directory where npm links the programs of dependencies. They are Node scripts. */
 const LINKS = 'node_modules/.bin/';
 
 /** The names of a package's programs are not known before it is installed. */
@@ -82,7 +85,9 @@ function mayComeFromNpm(facts: Facts, program: string): boolean {
   return Object.keys(dependencies).length > 0 || Object.hasOwn(devDependencies, program);
 }
 
-/** The file of a program whose package is in the repository; its link may be a script of the package manager. */
+/**
+ * The file of a program whose package is in the repository. Its link may be a wrapper script from the package manager.
+ */
 function localProgram(facts: Facts, name: string): string | null {
   const place = /^(?:file|link):(.+)$/.exec(String(manifestOf(facts)?.dependencies?.[name]))?.[1];
   const bin = place === undefined ? undefined : manifestOf(facts, place)?.bin;

@@ -2,10 +2,10 @@ import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 
 const PATHS = ['healthz', 'health', 'livez', 'readyz', 'api/health', 'status', 'up', 'ping'];
 
-/** Any answer of a server that works, where no path is known: `/` may redirect, or ask for a password. */
+/** The statuses that count as healthy when no health path is known. `/` may redirect or ask for a password. */
 export const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
 
-/** A path that the sources name and that by its name answers for the program's health. */
+/** A path in the sources whose name suggests a health endpoint. */
 export function guessHealthPath(facts: Facts): { readonly path: string; readonly where: string } | null {
   for (const name of PATHS) {
     const found = evidence(sources(facts), new RegExp(`["'\`](?:[A-Z]+ )?/${name}/?["'\`]`));
@@ -28,20 +28,20 @@ const STARTS_PROCESSES = anyOf(
   /["']os\/exec["']/,
 );
 
-/** Servers of Python's that answer for an application. */
+/** Python application servers. */
 const SERVERS = /^(?:gunicorn|uvicorn|hypercorn|waitress|daphne)\b/m;
 
-/** Where the program is seen to listen. */
+/** Where the sources show that the program listens. */
 export const listens = (facts: Facts): string | null =>
   (evidence(sources(facts), LISTENS) ?? evidence(facts.texts, SERVERS))?.where ?? null;
 
-/** Where it is seen to start other processes. */
+/** Where the sources show that the program starts other processes. */
 export const forks = (facts: Facts): string | null => evidence(sources(facts), STARTS_PROCESSES)?.where ?? null;
 
-/** Frameworks refuse whoever asks for a host that their settings do not name: Django, Rails. */
+/** Django and Rails refuse requests for a host that their settings do not name. */
 const HOSTS = /^\s*(?:ALLOWED_HOSTS\s*=\s*\[|config\.hosts\s*<<)\s*["']([a-z0-9][a-z0-9.-]*)["']/m;
 
-/** The host that the program is to be asked under, where its settings name some. */
+/** The host name that probes must use, if the program's settings restrict hosts. */
 export function guessHost(facts: Facts): { readonly host: string; readonly where: string } | null {
   const found = evidence(sources(facts), HOSTS);
   return found === null ? null : { host: found.match[1] ?? '', where: found.where };

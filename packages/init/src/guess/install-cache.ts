@@ -1,6 +1,6 @@
 import type { BuildStep, Guess } from '../model.ts';
 
-/** The cache of the step "install", where that step is known to read nothing else of the source; and why. */
+/** The cache of the "install" step, if that step is known to read nothing else of the source, and the reason. */
 export interface InstallCache {
   readonly cache: NonNullable<BuildStep['cache']> | null;
   readonly guess: Guess;

@@ -4,7 +4,7 @@ import { manifestOf } from './manifest.ts';
 import { ALONE, isThere, preforks, relative, type Started } from './started.ts';
 
 const INTERPRETERS = /^(?:node|nodejs|python(?:3(?:\.\d+)?)?|java|ruby|perl|php|deno|bun|dotnet|lua|(?:ba|da|k|z)?sh)$/;
-/** Words of interpreters whose next word belongs to them. */
+/** Interpreter options that take the next argument as their value. */
 const TAKES_NEXT = new Set(
   (
     '-r --require --import --loader --experimental-loader -C --conditions -X -W -I ' +
@@ -14,7 +14,10 @@ const TAKES_NEXT = new Set(
 
 export const isInterpreter = (program: string): boolean => INTERPRETERS.test(program);
 
-/** An interpreter, its own words, the packaged file that it runs, and the program's words. */
+/**
+ * Parses an interpreter command: the interpreter, its options, the packaged file that it runs, and the program's
+ * arguments.
+ */
 export function interpreted(facts: Facts, program: string, words: readonly string[]): Started | null {
   const interpreter = program.startsWith('python') ? 'python3' : program === 'nodejs' ? 'node' : program;
   const language = LANGUAGES[interpreter] ?? null;
@@ -48,7 +51,7 @@ const LANGUAGES: Readonly<Record<string, Started['language']>> = {
   java: 'java',
 };
 
-/** Node and Python take a directory, and Node a name without its ending. */
+/** Node and Python accept a directory, and Node also a name without its extension. */
 function fileOf(facts: Facts, interpreter: string, path: string): string | null {
   const inside = (name: string): string => (path === '.' ? name : `${path}/${name}`);
   const main = manifestOf(facts)?.main;
@@ -59,13 +62,13 @@ function fileOf(facts: Facts, interpreter: string, path: string): string | null 
         ? [inside('__main__.py')]
         : [];
   if (LANGUAGES[interpreter] === 'node' && /^(?:build|dist)$/.test(path)) return inside('index.js');
-  // `node dist/main` of a build that is not there yet.
+  // `node dist/main`, for a build output that does not exist yet.
   const isBare = interpreter === 'node' && /^(?:build|dist)\/[^.]+$/.test(path);
   if (isBare && firstTracked(facts, [path, ...meant]) === null) return `${path}.js`;
   return firstTracked(facts, [path, ...meant]) ?? (path !== '.' && isThere(facts, path) ? path : null);
 }
 
-/** The file of `python3 -m NAME`: committed, or brought by pip. */
+/** The file of `python3 -m NAME`: committed, or installed by pip. */
 function moduleFile(facts: Facts, name: string): string | null {
   const path = name.replaceAll('.', '/');
   const own = firstTracked(facts, [`${path}.py`, `${path}/__main__.py`]);

@@ -9,7 +9,7 @@ import { stepsOfBuilds } from './build-commands.ts';
 import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
-/** What the commands start, as a whole launch: packages installed, the framework's steps run, all of it sealed. */
+/** Turns the commands into a complete launch: install the packages, run the framework's steps, and seal everything. */
 export function launched(
   facts: Facts,
   commands: BuildNeeds['commands'],
@@ -65,7 +65,7 @@ const generatedSecret = (name: string): Variable => ({
   isGenerated: true,
 });
 
-/** A framework's step `generate` makes code for the build; its others come before `test` and `prune`. */
+/** A framework's `generate` step produces code for the build. Its other steps come before `test` and `prune`. */
 function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {
   const rank = ({ id }: BuildStep): number => ['install', 'generate', '', 'test', 'prune'].indexOf(id);
   const placed = (step: BuildStep): number => (rank(step) === -1 ? 2 : rank(step));
@@ -77,7 +77,7 @@ function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): read
   }, own);
 }
 
-/** A shell, and a package's program, look for the programs that they start. */
+/** A shell or a package's program needs a PATH to find the programs that it starts. */
 function searchVariable(facts: Facts, commands: readonly Started[], built: StackBuild): readonly Variable[] {
   const shells = commands.filter(({ service }) => isShellName(service.interpreter));
   if (shells.length === 0 && commands.every(({ brought }) => brought === null)) return [];
@@ -88,7 +88,7 @@ function searchVariable(facts: Facts, commands: readonly Started[], built: Stack
   return [{ name: 'PATH', value: [...own, machine].join(':'), why: 'where it finds the programs that it starts' }];
 }
 
-/** A program in the words that start it. */
+/** Describes how a program is started. */
 export function said({ path, interpreter, interpreterArgs = [], module, becomes }: ProposedService): string {
   if (interpreter === null) return `${path ?? 'the built program'} is executed as it is`;
   if (interpreterArgs[0] === '-c') return `${interpreter} runs ${interpreterArgs[1]?.replace(/\nexit$/, '')}`;

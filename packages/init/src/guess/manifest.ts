@@ -14,7 +14,7 @@ export function nameOf(facts: Facts): string {
   return typeof name === 'string' ? name : '';
 }
 
-/** Where package.json stops being JSON, and why; `null` where it is JSON, or not there. */
+/** Where and why package.json is invalid JSON. `null` if it is valid or missing. */
 export function manifestFault(facts: Facts): string | null {
   const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');
   if (!('fault' in read)) return null;
@@ -27,7 +27,7 @@ export function scriptOf(facts: Facts, name: string): string | null {
   return typeof script === 'string' ? script : null;
 }
 
-/** The sentence that package.json depends on a package, at run time or for development; `null` if it does not. */
+/** A sentence saying that package.json depends on a package, at run time or for development. `null` if it does not. */
 export function dependsOn(facts: Facts, name: string): string | null {
   const { dependencies, devDependencies } = manifestOf(facts) ?? {};
   return Object.hasOwn({ ...dependencies, ...devDependencies }, name) ? `${MANIFEST} depends on ${name}` : null;

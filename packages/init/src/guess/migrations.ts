@@ -6,7 +6,10 @@ import { manifestOf } from './manifest.ts';
 const FILES = ['manage.py', 'alembic.ini', 'db/schema.rb', 'prisma/schema.prisma'];
 const PACKAGES = ['knex', 'prisma', '@prisma/client', 'drizzle-orm', 'sequelize', 'typeorm', 'umzug'];
 
-/** A framework that changes its database with the code, where nobody will think of the state's schema name. */
+/**
+ * Detects a framework that migrates its database along with the code. Its users are unlikely to update the state's
+ * schema name.
+ */
 export function guessMigrations(
   facts: Facts,
   { service, artifacts }: Pick<ProposedLaunch, 'service' | 'artifacts'>,
@@ -18,7 +21,7 @@ export function guessMigrations(
     used === undefined ? findDependency(facts, /flyway|liquibase|-data-jpa$/) : { name: used, where: 'package.json' };
   const because = tool === null ? file && `${file} is there` : `${tool.where} needs ${tool.name}`;
   if (because === null) return null;
-  // Django never migrates at its start, unless a start script does it.
+  // Django never migrates at startup, unless a start script does it.
   const isWhole = artifacts.some(({ id, path }) => id === service.artifact && path === '.');
   const canRun = service.interpreter === 'python3' && isWhole && facts.controlGroups && facts.runsAsRoot !== true;
   return isTracked(facts, 'manage.py') && canRun

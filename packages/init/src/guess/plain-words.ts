@@ -1,15 +1,15 @@
-/** A command as a shell would take it apart, with the variables that stand before it. */
+/** A command split as a shell would split it, with its leading variable assignments. */
 export interface CommandLine {
   readonly argv: readonly string[];
   readonly variables: readonly (readonly [name: string, value: string])[];
 }
 
-/** What people leave to the shell and Idunn fills in, as placeholders. */
+/** Shell variables that Idunn fills in, and therefore converts to placeholders. */
 const FILLED = /\$(?:\{(PORT|HOST)(?::?-[^}]*)?\}|(PORT|HOST)\b)/g;
 const PLACEHOLDER = /\{(?:port|host|state|state-root)\}/g;
 const QUOTED = /'([^']*)'|"([^"]*)"/g;
 
-/** A command as words; `null` for one that needs a shell. `$PORT` becomes `{port}`. */
+/** Splits a command into arguments. `null` for a command that needs a shell. `$PORT` becomes `{port}`. */
 export function plainWords(command: string): CommandLine | null {
   const filled = command.trim().replaceAll(FILLED, (_, braced, bare) => `{${String(braced ?? bare).toLowerCase()}}`);
   const unquoted = filled.replaceAll(/'[^']*'/g, '').replaceAll(PLACEHOLDER, '');
@@ -20,7 +20,7 @@ export function plainWords(command: string): CommandLine | null {
   return withoutVariables(words);
 }
 
-/** `NAME=value` in front of the program is said to its environment. */
+/** Separates the `NAME=value` assignments before the program, which set its environment. */
 export function withoutVariables(words: readonly string[]): CommandLine | null {
   const begin = words.findIndex((word) => !/^[A-Za-z_][A-Za-z0-9_]*=/.test(word));
   if (begin === -1) return null;

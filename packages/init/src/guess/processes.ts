@@ -14,13 +14,13 @@ import { wordFrom } from './words.ts';
 const ON_DEMAND = /^(?:console|postdeploy|migrate|shell|test|rake)$/;
 const DELEGATE = 'Run the daemon in a delegated control group (systemd: Delegate=yes), and run idunn init again.';
 
-/** A further process has the service's environment, so only a shell can give it variables of its own. */
+/** A further process has the service's environment, so only a shell can give it its own variables. */
 function commandOf(facts: Facts, command: string): Started {
   const started = startedByLine(facts, command, 'Procfile');
   return started === null || started.variables.length > 0 ? wholeShellLine(command, 'Procfile') : started;
 }
 
-/** The entries of a Procfile beside `web` and `release`, as further processes. */
+/** The Procfile entries other than `web` and `release`, as further processes. */
 export function guessProcesses(
   facts: Facts,
   service: Started,
@@ -38,7 +38,7 @@ export function guessProcesses(
       .replaceAll('_', '-')
       .replace(/^main$/, 'main-process');
     const started = startOf(command);
-    // The person chose this entry as the service.
+    // The user chose this entry as the service.
     if (isDeepStrictEqual([started.service, started.args], [service.service, service.args])) continue;
     if (ON_DEMAND.test(name)) {
       doubts.push({ what: `${because}, which Idunn does not run`, remedy: 'Run it with idunn exec when you need it.' });
@@ -57,7 +57,7 @@ export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['relea
   const entry = procfileEntry(facts, 'release');
   if (entry !== null) {
     const started = commandOf(facts, entry.command);
-    // Nothing is verified of a program that ends by itself.
+    // Idunn does not verify what a short-lived program turns into.
     const { becomes: _, ...service } = started.service;
     return { started: { ...started, service }, because: entry.because };
   }
@@ -65,7 +65,7 @@ export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['relea
   return usual === undefined || started === null ? null : { started, because: usual.because };
 }
 
-/** Proposes the release command where it can run here, and else says why not. */
+/** Proposes the release command if it can run here, and otherwise says why not. */
 export function guessReleaseCommand(
   facts: Facts,
   found: FoundStart | null,

@@ -5,23 +5,23 @@ import { ALONE, type Started } from './started.ts';
 /** Everything up to the last `&&` or `;` outside quotes, and the command after it. */
 const LAST_COMMAND = /^((?:'[^']*'|"[^"]*"|[^'"])*(?:&&|;)\s*)?([^]*)$/;
 const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
-/** Such a variable stands for any number of an interpreter's flags. */
+/** Such a variable expands to any number of interpreter flags. */
 const FLAGS = /^\$\{?\w*(?:OPTS|OPTIONS|FLAGS|ARGS)\b/;
 const MASK = /-%flags(\d+)%|%word(\d+)%/g;
 
-/** The words that start a program in a shell. Paths are from the app's directory. */
+/** The arguments that start a program in a shell. Paths are relative to the app's directory. */
 const wordsOf = ({ service: { interpreter, interpreterArgs = [], module, path }, args }: Started): string[] => [
   ...(interpreter === null ? [`./${path}`] : [interpreter, ...interpreterArgs, module ?? path ?? '']),
   ...args,
 ];
 
 /**
- * A command line of `file` that needs a shell: `sh -c LINE FILE`. The shell turns into the last command by `exec`, so
- * that Idunn can verify that program. `null` if that command leads to none.
+ * A command line from `file` that needs a shell: `sh -c LINE FILE`. The shell runs the last command with `exec`, so
+ * that Idunn can verify that program. `null` if that command resolves to no program.
  */
 export function shellLine(command: string, file: string, follow: Follow): Started | null {
   const [, before = '', last = ''] = LAST_COMMAND.exec(command.trim().replace(/;$/, '')) ?? [];
-  // Paths of the last command would start from another directory.
+  // After a `cd`, the last command's paths would be relative to another directory.
   if (/(?:^|[;&]\s*)cd\s/.test(before)) return null;
   const variables: string[] = [];
   const masked = last.replaceAll(
@@ -43,7 +43,7 @@ export function shellLine(command: string, file: string, follow: Follow): Starte
   return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
 }
 
-/** The line as it is. `exit` keeps the shell from turning into the last command by itself. */
+/** Runs the line unchanged. `exit` keeps the shell from exec-ing the last command on its own. */
 export const wholeShellLine = (command: string, file: string): Started => ({
   ...ALONE,
   service: shell(`${command}\nexit`, file),

@@ -10,7 +10,7 @@ export interface SiteBuilder {
   /** Builds the site where package.json has no build script. */
   readonly argv: BuildStep['argv'];
   readonly output: string;
-  /** Every page is made in the browser, so a path without a file gets index.html. */
+  /** Every page is rendered in the browser, so a path without a file gets index.html. */
   readonly isSinglePage: boolean;
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
@@ -21,7 +21,7 @@ const HUGO_CONFIGS = ['hugo', 'config/_default/hugo', 'config', 'config/_default
   ['toml', 'yaml', 'yml', 'json'].map((ending) => `${name}.${ending}`),
 );
 
-/** Each generator's configuration, and how that and the command line name its output. */
+/** Each generator's configuration files, and the setting and flag that name its output. */
 const BUILDERS = [
   { name: 'astro', configs: configsOf('astro.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
   {
@@ -39,7 +39,7 @@ const BUILDERS = [
     output: '_site',
   },
   { name: 'hugo', configs: HUGO_CONFIGS, key: 'publish[dD]ir', flag: '--destination|-d', output: 'public' },
-  // These two come here only in their static modes; otherwise they are frameworks.
+  // These two get here only in their static modes. Otherwise they are handled as frameworks.
   { name: 'next', configs: configsOf('next.config'), key: 'distDir', flag: null, output: 'out' },
   { name: '@sveltejs/kit', configs: configsOf('svelte.config'), key: 'pages', flag: null, output: 'build' },
   { name: 'vite', configs: configsOf('vite.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
@@ -50,7 +50,7 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
   const packages = { ...manifest?.dependencies, ...manifest?.devDependencies };
   const build = manifest?.scripts?.['build'];
   const script = typeof build === 'string' ? build : '';
-  // Many a project has VitePress only for its documentation.
+  // Many projects use VitePress only for their documentation.
   const uses = (name: string): boolean =>
     Object.hasOwn(packages, name) && (name !== 'vitepress' || /^$|vitepress/.test(script));
   const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : uses(name)));
@@ -110,7 +110,7 @@ const CORRECT = 'Correct the path of the [[artifact]] in the recipe.';
 const isPageIn = (root: string, path: string): boolean =>
   path.endsWith('.html') && posix.dirname(path) === posix.join(root, '.');
 
-/** Many programs have a config.toml; Hugo's stands beside its content. */
+/** Many programs have a config.toml. Hugo's is next to its content directory. */
 function isHugo(facts: Facts): boolean {
   const file = firstTracked(facts, HUGO_CONFIGS);
   if (file === null) return false;
@@ -120,7 +120,7 @@ function isHugo(facts: Facts): boolean {
   );
 }
 
-/** The package that makes an Astro project a server; `null` for one that builds only files. */
+/** The adapter package that makes an Astro project a server. `null` for a project that builds only static files. */
 export function astroAdapter(facts: Facts): string | null {
   const config = configText(facts, firstTracked(facts, configsOf('astro.config')));
   const name = /\badapter\s*:\s*(\w+)/.exec(config)?.[1];
@@ -128,11 +128,13 @@ export function astroAdapter(facts: Facts): string | null {
   return new RegExp(`import\\s+${name}\\s+from\\s*["']([^"']+)`).exec(config)?.[1] ?? name;
 }
 
-/** Without the lines that are comments. */
+/** A configuration file's text, without comment lines. */
 export const configText = (facts: Facts, file: string | null): string =>
   (textOf(facts, file ?? '') ?? '').replaceAll(/^\s*(?:\/\/|#|\/?\*).*$/gm, '');
 
-/** A text that a configuration gives literally, also as `resolve(__dirname, 'text')`, or bare in Hugo's YAML. */
+/**
+ * A string literal in a configuration. Also matches `resolve(__dirname, 'text')`, and an unquoted value in Hugo's YAML.
+ */
 function setting(config: string, key: string): string | undefined {
   const literal = `\\s*[:=(]\\s*(?:[\\w.]+\\((?:__dirname|import\\.meta\\.dirname),\\s*)?["'\`]([^"'\`$\\n]+)["'\`]`;
   const found = new RegExp(`\\b(?:${key})["']?${literal}|^(?=publish)(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);

@@ -1,16 +1,16 @@
 import { posix } from 'node:path';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
 
-/** How an ORM's configuration names its database: by a variable, by a text, or by a variable with a default. */
+/** How an ORM's configuration names its database: by a variable, by a literal, or by a variable with a default. */
 interface Named {
   readonly variable: string | undefined;
   readonly literal: string | undefined;
-  /** What the variable's value needs before the path. */
+  /** The prefix that the variable's value needs before the path. */
   readonly prefix: string;
   readonly where: string;
 }
 
-/** The store for that database, and how the program finds it. `null` if it is no file of the app. */
+/** The store for that database, and how the program finds it. `null` if the database is not a file of the app. */
 export function sqliteFile({ variable, literal, prefix, where }: Named): FrameworkSettings | null {
   const path = posix.normalize((literal ?? 'app.db').replace(/^file:/, ''));
   const store = { id: 'database', kind: 'sqlite', path: path.includes(':') ? 'app.db' : posix.basename(path) } as const;

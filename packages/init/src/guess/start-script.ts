@@ -3,14 +3,14 @@ import type { Doubt } from '../model.ts';
 import { type CommandLine, plainWords } from './plain-words.ts';
 import { isShellName, type Started } from './started.ts';
 
-/** The directory of the script itself, and its own words passed on. */
+/** Match the script's own directory, and the forwarding of its arguments. */
 const OWN_DIRECTORY = /\$\(dirname (?:-- )?(?:"\$0"|\$0|"\$\{BASH_SOURCE(?:\[0\])?\}")\)\//g;
 const OWN_WORDS = /\s+(?:"\$@"|\$@|\$\*)/g;
-/** The script expands its variables itself. They matter only where one stands for the program. */
+/** The script expands its variables itself. They matter only if one of them names the program. */
 const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
 const UNKNOWN = '%variable%';
 
-/** Adds what a script of the shell turns into by `exec`, or that it stays beside what it starts. */
+/** Records which program a shell script becomes through `exec`, or that the shell keeps running next to it. */
 export function startScript(facts: Facts, script: Started, follow: (line: CommandLine) => Started | null): Started {
   const { service } = script;
   if (service.path === null || !isShellName(service.interpreter)) return script;

@@ -19,13 +19,13 @@ export interface FoundStart {
 export const NO_START = 'nothing in the repository shows how its program is started';
 export const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 
-/** How the service starts: by the user's words, else by the Procfile, a framework or a stack, in this order. */
+/** How the service starts: from the user's command, else the Procfile, a framework or a stack, in that order. */
 export function findStart(facts: Facts, words: readonly string[]): Answer<FoundStart> {
   const found = words.length > 0 ? given(facts, words) : shown(facts);
   if (!found.ok || found.value.started.language !== null) return found;
   const { started, because } = found.value;
   if (!isShellName(started.service.interpreter)) return found;
-  // A script that hides its program still needs the repository's packages.
+  // A script whose program is unknown still needs the repository's packages.
   const [used] = [...frameworksOf(facts), ...stacksOf(facts).filter((one) => one.isUsed(facts))];
   return answered({ started: { ...started, language: used?.language ?? null }, because });
 }
@@ -93,7 +93,7 @@ const unfollowed = (command: string): Started => ({
   ],
 });
 
-/** The directories of a monorepo that have a manifest of their own; a package without a start script is a library. */
+/** The directories of a monorepo that have their own manifest. A package without a start script is a library. */
 function programsBelow({ texts }: Facts): readonly string[] {
   const manifests = new Set(['Procfile', ...STACKS.flatMap((one) => one.manifests)]);
   const directories = texts.flatMap(({ path, text }) => {

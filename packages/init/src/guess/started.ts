@@ -6,17 +6,17 @@ import type { CommandLine } from './plain-words.ts';
 /** What a command line starts, as a recipe declares it. */
 export interface Started {
   readonly service: ProposedLaunch['service'];
-  /** Placeholders such as `{port}` stand in them. */
+  /** May contain placeholders such as `{port}`. */
   readonly args: readonly string[];
   readonly variables: CommandLine['variables'];
-  /** Whose packages have to be installed before. */
+  /** The language whose packages must be installed first. */
   readonly language: Language | null;
   /** What shows that it runs as several processes; `null`: nothing does. */
   readonly several: string | null;
-  /** The package whose program it is, where the repository itself holds none. */
+  /** The package that provides the program, if the repository itself has none. */
   readonly brought: string | null;
   readonly doubts: readonly Doubt[];
-  /** Commands that were taken out of its line, for the build to run. */
+  /** Commands that were moved from the start line into the build. */
   readonly builds?: readonly BuildCommand[];
 }
 
@@ -24,11 +24,11 @@ export const ALONE = { variables: [], several: null, brought: null, doubts: [] }
 
 export const relative = (path: string): string => path.replace(/^\.\//, '');
 
-/** A file that is committed, or that by its place a build leaves. */
+/** True for a file that is committed, or whose path suggests a build output. */
 export const isThere = (facts: Facts, path: string): boolean => isTracked(facts, path) || BUILT.test(path);
 const BUILT = /^(?:dist|build|out|output|target|bin|lib|\.next|\.output|\.svelte-kit|node_modules)\/./;
 
-/** Servers of Python that answer in processes of their own. */
+/** Python servers that use worker processes. */
 const PREFORKING: ReadonlySet<string> = new Set(['gunicorn', 'hypercorn', 'celery']);
 
 export const preforks = (name: string, args: readonly string[]): string | null =>

@@ -2,7 +2,7 @@ import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '.
 import type { Doubt } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
 
-/** Names of packages, of any language; `*` stands for any text. */
+/** Matches package names in any language. `*` matches any text. */
 const packages = (...lists: readonly string[]): RegExp =>
   new RegExp(`^(?:${lists.join(' ').replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll(' ', '|')})$`);
 
@@ -26,7 +26,7 @@ const SERVERS: readonly (readonly [name: string, drivers: RegExp, scheme: string
   ['SQL Server', packages('*mssql* tedious tiny_tds'), '(?:mssql|sqlserver)'],
 ];
 
-/** Packages that show state without saying where it is. */
+/** Packages that indicate state without saying where it is. */
 const SIGNS: readonly (readonly [does: string, packages: RegExp])[] = [
   [
     'works with a database',
@@ -53,7 +53,7 @@ const STATELESS = packages(
   'next react react-dom svelte vue astro @astrojs/node http-server serve sirv sirv-cli',
   'flask fastapi starlette gunicorn uvicorn waitress jinja2 pydantic requests httpx sinatra puma rack rackup',
 );
-/** The languages whose ways to write a file `guessStores` looks for. */
+/** The languages in which `guessStores` looks for file writes. */
 const SEARCHED = /\.(?:[cm]?[jt]sx?|py|go)$/;
 
 const code = (facts: Facts): readonly SourceText[] => [
@@ -66,13 +66,13 @@ const named = (facts: Facts, names: RegExp): string | null => {
   return found === null ? null : `${found.where} needs ${found.name}`;
 };
 
-/** What shows that the program uses SQLite. */
+/** The evidence that the program uses SQLite. */
 export function sqliteSign(facts: Facts): string | null {
   const found = evidence(code(facts), SQLITE_CODE);
   return found === null ? named(facts, SQLITE_PACKAGES) : `${found.where} uses SQLite`;
 }
 
-/** go.mod also lists what its packages need. Such a driver counts only if a source imports it. */
+/** go.mod also lists indirect dependencies. Such a driver counts only if a source imports it. */
 function isIndirect(facts: Facts, drivers: RegExp): boolean {
   const lines = (textOf(facts, 'go.mod') ?? '').split('\n');
   return dependenciesOf(facts)
@@ -84,7 +84,7 @@ function isIndirect(facts: Facts, drivers: RegExp): boolean {
     );
 }
 
-/** The database servers that the program has a driver or an address for, with what shows each. */
+/** The database servers that the program has a driver or an address for, with the evidence for each. */
 export function serverSigns(facts: Facts): readonly { readonly name: string; readonly because: string }[] {
   return SERVERS.flatMap(([name, drivers, scheme]) => {
     const address = new RegExp(`["'\`](?:jdbc:)?${scheme}(?:\\+\\w+)?://|^\\s*provider\\s*=\\s*"${scheme}"`, 'm');
@@ -104,7 +104,7 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 
-/** A package that keeps something, for a program in which neither a store nor a server was found. */
+/** A doubt about a package that stores data, for a program in which neither a store nor a server was found. */
 export function unplacedState(facts: Facts): readonly Doubt[] {
   return SIGNS.flatMap(([does, names]) => {
     const because = named(facts, names);
@@ -119,7 +119,7 @@ export function uploadDoubts(facts: Facts): readonly Doubt[] {
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];
 }
 
-/** Why it cannot be said that the program keeps nothing; `null` where all that it runs was looked at. */
+/** Why `init` cannot conclude that the program is stateless. `null` if everything that it runs was inspected. */
 export function unseen(facts: Facts): string | null {
   const unknown = dependenciesOf(facts).filter(({ name }) => !STATELESS.test(name));
   const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';

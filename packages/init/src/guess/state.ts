@@ -7,22 +7,22 @@ import type { ReadVariable } from './environment.ts';
 import { manifestOf } from './manifest.ts';
 import { DECLARE, serverDoubt, serverSigns, sqliteSign, unplacedState, unseen, uploadDoubts } from './state-signs.ts';
 
-/** A quoted path or URL of a database file. Django's engine has the same ending, and is none. */
+/** A quoted path or URL of a database file. Django's engine name has the same suffix, and is excluded. */
 const DATABASE_FILE = /["'`](?!django\.)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
-/** What stands before a path that begins at the directory of its source file. */
+/** The code before a path that is relative to its source file's directory. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
-/** The directory as an option of its own: `{ db: 'a.db', dir: './var' }`. */
+/** The directory as a separate option: `{ db: 'a.db', dir: './var' }`. */
 const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]\s*(?:["'`]([^"'`$]+)["'`])?/;
-/** URLs that name a SQLite file: what stands before its path. */
+/** The prefixes of URLs that name a SQLite file. */
 const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
 
-/** Files that are written by a path of the program's own making. */
+/** Writes to a path that the program computes. */
 const WRITES_SOMEWHERE = anyOf(
   /\b(?:(?:write|append)File|createWriteStream)(?:Sync)?\(|\b(?:Bun\.write|Deno\.write\w*|shelve\.open)\(/,
   /\bopen\(.*["'][wax][b+]*["']|\.write_(?:text|bytes)\(|\bos\.(?:Create|WriteFile|OpenFile)\(/,
 );
 
-/** Files that are written by a path of the program's own, below the directory that it is started in. */
+/** Writes to a literal path below the program's working directory. */
 const WRITES = anyOf(
   /\b(?:(?:write|append)File|createWriteStream)(?:Sync)?\(\s*["'`]((?![/"'`$])[^"'`]+)["'`]/,
   /\bopen\(\s*["'](?![/"'])([^"']+)["']\s*,\s*["'][wax]/,
@@ -35,15 +35,15 @@ export interface GuessedState {
 }
 
 /**
- * What the program keeps: every directory that it is told by a variable, whole, and else the file of the SQLite library
- * that it uses. Nothing that it writes there may lie outside a store: a build is tried on a copy of the stores alone.
+ * Guesses the program's stores: each directory that a variable names, as a whole, and otherwise its SQLite file.
+ * Everything that it writes there must be inside a store, because a build is rehearsed on a copy of only the stores.
  */
 export function guessStores(facts: Facts, variables: readonly ReadVariable[], target: string): GuessedState {
   const roots = variables.filter(({ purpose }) => purpose === 'state-root' || purpose === 'state-file');
   const directories = [...new Map(roots.map((one) => [directoryOf(one), one])).entries()];
   const named = variables.find(({ purpose }) => purpose === 'state-path' || purpose === 'state-url');
   const servers = serverSigns(facts);
-  // With a driver for both, SQLite may be for development only. The default of the variable decides.
+  // With drivers for both, SQLite may be for development only. The variable's default decides.
   const prefersServer = servers.some(({ name }) => name !== 'Redis') && named?.purpose === 'state-url';
   const sqlite = prefersServer && !defaultsToSqlite(named) ? null : sqliteSign(facts);
   const stores: Store[] = directories.map(([id]) => ({ id, kind: 'files', path: id }));
@@ -59,7 +59,7 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
     const path = fileName(named?.fallback) ?? fileName(literal?.written) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
     const id = stores.some((one) => one.id === 'data') ? 'database' : 'data';
     stores.unshift({ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }) });
-    // A further database that is committed is data to read, and a store would hide it.
+    // A further database that is committed is read-only data, and a store would hide it.
     const isData = (file: string | null): boolean => facts.tracked.includes(file ?? '');
     const further = mount === null ? [] : literals.filter((one) => one.mount !== mount && !isData(one.mount));
     guesses.unshift({
@@ -99,7 +99,7 @@ const databaseFiles = (facts: Facts) =>
     }),
   );
 
-/** Where in the program's tree a path in its source leads; `null` where it is put together or leads elsewhere. */
+/** Resolves a path from the source within the program's tree. `null` if the path is computed or leads outside. */
 function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<typeof evidence>>): string | null {
   const before = match.input.slice(match.input.lastIndexOf('\n', match.index) + 1, match.index);
   const written = match[1] ?? '';
@@ -109,7 +109,7 @@ function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<type
   if (/[+/]\s*$|(?:join|resolve|Join)\(.*,\s*$/.test(before)) return null;
   const beside = DIRECTORY_OPTION.exec(before + match.input.slice(match.index).split('\n', 1)[0]);
   if (beside !== null) return beside[1] === undefined ? null : inTree(posix.join(beside[1], path));
-  // Flask-SQLAlchemy takes a relative URL from the instance folder.
+  // Flask-SQLAlchemy resolves a relative URL against the instance folder.
   return inTree(path !== written && findDependency(facts, /^flask-sqlalchemy$/) !== null ? `instance/${path}` : path);
 }
 
@@ -128,7 +128,7 @@ export function existingData(facts: Facts, stores: readonly Store[]): readonly D
   return lying === undefined ? [] : [doubtOf(lying, stores)];
 }
 
-/** What a program writes that is said to keep nothing. */
+/** Doubts about file writes in a program for which no state was found. */
 function doubtsOfWrites(facts: Facts): readonly Doubt[] {
   const running = sources(facts).filter(isNotOfBuild(facts));
   const written = evidence(running, WRITES);
@@ -139,7 +139,7 @@ function doubtsOfWrites(facts: Facts): readonly Doubt[] {
   return [{ what, remedy: 'If it must, say where with --state files:DIRECTORY; else the next deployment loses it.' }];
 }
 
-/** A file that the script `build` names, and `start` does not, writes before the release is sealed. */
+/** A file that only the `build` script names, and `start` does not, writes before the release is sealed. */
 export function isNotOfBuild(facts: Facts): (source: SourceText) => boolean {
   const { build, start } = manifestOf(facts)?.scripts ?? {};
   const wordsOf = (script: unknown) => (typeof script === 'string' ? script.split(/[\s;&|"']+(?:\.\/)?/) : []);
@@ -164,7 +164,7 @@ function doubtOf(lying: string, stores: readonly Store[]): Doubt {
   };
 }
 
-/** What tells the program where its state is; `null` where no store is meant. */
+/** The value that tells the program where its state is. `null` if the variable refers to no store. */
 export function placeOfState(
   { name, purpose, fallback, where }: ReadVariable,
   stores: readonly Store[],
@@ -173,7 +173,7 @@ export function placeOfState(
   const [first] = stores;
   if (first === undefined) return null;
   if (purpose === 'state-path') {
-    // Beside a file at a fixed path, a bare word is the name of a database on a server.
+    // If the database file has a fixed path, a bare word is the name of a database on a server.
     const isName = database === undefined ? name.endsWith('_NAME') : database.mount && /^[\w-]+$/.test(fallback ?? '');
     return isName ? null : { slot: `state-path:${(database ?? first).id}` };
   }
@@ -191,11 +191,11 @@ export function placeOfState(
 export const storeNamedBy = ({ value }: Variable): string | undefined =>
   /state-path:([a-z0-9-]+)/.exec(typeof value === 'string' ? value : value.slot)?.[1];
 
-/** `UPLOADS_DIR` is kept in `uploads`. */
+/** For example, `UPLOADS_DIR` maps to `uploads`. */
 const directoryOf = ({ name }: Pick<ReadVariable, 'name'>): string =>
   /(DATA|STATE|STORAGE|STORE|UPLOADS?|HOME)[A-Z_]*$/.exec(name.toUpperCase())?.[1]?.toLowerCase() ?? 'data';
 
-/** The last name of a path that can be one; a variable's default may be anything. */
+/** The file name of a path, if it is a valid database name. A variable's default may be anything. */
 const fileName = (path: string | null | undefined): string | null => {
   const name = basename(path ?? '');
   return /^[\w][\w.-]*\.(?:db|sqlite3?|sqlite)$/.test(name) ? name : null;

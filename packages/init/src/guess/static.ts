@@ -9,7 +9,7 @@ import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts'
 const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 
-/** A site of files, committed or built. `service` is what the repository would otherwise be taken for. */
+/** A static site, committed or built. `service` is the proposal that the repository would otherwise get. */
 export function guessSite(
   facts: Facts,
   service: ProposedLaunch | null,
@@ -67,7 +67,7 @@ function onlyBuildsSite(facts: Facts, { kind, service }: ProposedLaunch, builder
     : !/^(?:[A-Z_]+=\S+ )*node /.test(String(manifestOf(facts)?.scripts?.['start']));
 }
 
-/** Only the output is sealed, so nothing is pruned. A site's tests are left out: most need a browser. */
+/** Only the output is sealed, so nothing is pruned. A site's tests are skipped, because most need a browser. */
 function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): StackBuild {
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');

@@ -2,12 +2,12 @@ import { type Facts, isTracked } from '../facts.ts';
 import { scriptOf } from './manifest.ts';
 import { type CommandLine, plainWords, withoutVariables } from './plain-words.ts';
 
-/** npm's own words that are short for `npm run NAME`. */
+/** npm commands that are short for `npm run NAME`. */
 const SHORT = /^(?:start|stop|restart|test)$/;
 
 /**
- * The command behind one that only starts another: `npm start`, `npx`, `env`, `exec`. `null` where it stands for
- * itself, `script` for a script that needs a shell, and `unknown` where it names nothing.
+ * The command behind a wrapper such as `npm start`, `npx`, `env` or `exec`. Returns `null` if it is not a wrapper,
+ * `script` for a script that needs a shell, and `unknown` if it names nothing.
  */
 export function unwrapped(
   facts: Facts,
@@ -41,7 +41,7 @@ export function unwrapped(
   if (!runs && program === 'npm' && !SHORT.test(first)) return 'unknown';
   const passed = (runs ? rest.slice(1) : rest).filter((word, index) => index > 0 || word !== '--');
   const script = scriptOf(facts, name);
-  // What npm does for a package that names no start script.
+  // npm's default for a package without a start script.
   const command = script ?? (name === 'start' && isTracked(facts, 'server.js') ? 'node server.js' : null);
   // pnpm and Yarn also run the programs of packages.
   if (command === null) return program === 'npm' || runs ? 'unknown' : withoutVariables(argv.slice(1));

@@ -1,6 +1,6 @@
 import type { ProposedArgument } from '../model.ts';
 
-/** Words of a command line that stand for what Idunn fills in. */
+/** Command-line placeholders for the values that Idunn fills in. */
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
   '{port}': 'endpoint-port',
   '{host}': 'endpoint-host',
@@ -9,7 +9,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
 };
 const PLACEHOLDER = new RegExp(Object.keys(PLACEHOLDERS).join('|'), 'g');
 
-/** A word whose placeholders are slots: `{port}` alone, and `--port={port}` within its text. */
+/** Converts an argument's placeholders to slots: `{port}` on its own, or inside text as in `--port={port}`. */
 export function wordFrom(word: string): ProposedArgument {
   const slot = PLACEHOLDERS[word];
   return slot === undefined ? word.replaceAll(PLACEHOLDER, (name) => `{${PLACEHOLDERS[name]}}`) : { slot };

@@ -7,7 +7,7 @@ import { inTree, isNotOfBuild } from './state.ts';
 const PATH = String.raw`\s*["'\`]([\w./-]+)["'\`]\s*[,)}\r\n]`;
 const MAKES = String.raw`\b(?:mkdir(?:Sync|p(?:\.sync)?)?|makedirs|ensureDir(?:Sync)?|Mkdir(?:All)?)\(`;
 const UPLOADS_TO = String.raw`\bmulter\(\s*\{\s*dest:|\bUPLOAD_FOLDER(?:["']\])?\s*=`;
-/** A directory at a fixed relative path that the program makes or stores uploads in, or a log file. */
+/** A directory at a fixed relative path that the program creates or stores uploads in, or a log file. */
 const WRITTEN = new RegExp(String.raw`(?:${MAKES}|${UPLOADS_TO}|(\w*FileHandler\())${PATH}`, 'g');
 const TOOLING = /^(?:scripts?|tools)\/|\.config\.\w+$|\.sh$/;
 const PASSING = /^\.?(?:logs?|te?mp|cache|pids)$/;
@@ -19,7 +19,7 @@ interface WrittenDirectories {
   readonly guesses: readonly Guess[];
 }
 
-/** Adds the directories that the program writes beside its code. Their names say whether they are kept. */
+/** Adds the directories that the program writes next to its code. Their names decide whether they are kept. */
 export function withWrittenDirectories(
   facts: Facts,
   known: Omit<WrittenDirectories, 'guesses'>,

@@ -7,7 +7,7 @@ import type { BuildNeeds, Follow, Stack, StackBuild, StartCandidate } from './st
 
 const INSTALL_MS = 1_200_000;
 const GEMS = 'vendor/bundle';
-/** Bundler writes a small script there for each program of a gem. A service needs such a file in its artifact. */
+/** Bundler writes a binstub here for each executable of a gem. A service needs such a file in its artifact. */
 const PROGRAMS = 'vendor/bin';
 const SERVERS = /^(?:puma|rackup|unicorn|thin|falcon|sidekiq|good_job)$/;
 
@@ -84,7 +84,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     buildVariables: { ...settings, LANG: 'C.UTF-8' },
     variables: [
       ...Object.entries(settings).map(([name, value]) => ({ name, value, why })),
-      // Those of bin/ load Bundler by themselves.
+      // The scripts in bin/ load Bundler themselves.
       ...(paths.some((path) => path.endsWith('.rb')) ? [{ name: 'RUBYOPT', value: '-rbundler/setup', why }] : []),
       { name: 'RACK_ENV', value: 'production', why: 'usual for a server' },
       { name: 'LANG', value: 'C.UTF-8', why: 'Ruby would read files as ASCII' },

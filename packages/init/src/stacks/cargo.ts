@@ -5,7 +5,7 @@ import type { BuildStep } from '../model.ts';
 import type { Stack } from './stack.ts';
 
 const BUILD_MS = 1_800_000;
-/** `cargo install` leaves only the program there, and keeps its gigabytes of objects out of the release. */
+/** `cargo install` puts only the binary here, which keeps gigabytes of object files out of the release. */
 const INSTALLED = 'out/bin';
 
 const nameIn = (table: string): string | undefined => /^\s*name\s*=\s*["']([^"']+)["']/m.exec(table)?.[1];
@@ -13,7 +13,7 @@ const tablesOf = (facts: Facts, header: string): string[] =>
   (textOf(facts, 'Cargo.toml') ?? '').split(/^(?=\[)/m).filter((table) => table.startsWith(header));
 const packageName = (facts: Facts): string => nameIn(tablesOf(facts, '[package]')[0] ?? '') ?? '';
 
-/** The programs of the package, the one that `cargo run` means first. */
+/** The package's binaries. The default of `cargo run` comes first. */
 function binariesOf(facts: Facts): readonly string[] {
   const preferred = /^\s*default-run\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'Cargo.toml') ?? '')?.[1];
   const tables = tablesOf(facts, '[[bin]]');

@@ -6,7 +6,7 @@ import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
 
 const BUILD_MS = 1_800_000;
 const TEST: BuildStep = { id: 'test', stage: 'test', argv: ['go', 'test', './...'], timeoutMs: BUILD_MS };
-/** The program of the first main package. Any other is `out/NAME`. */
+/** The binary of the first main package. Any other is built to `out/NAME`. */
 const PROGRAM = 'out/program';
 const SERVER = /(?:^|\/)(?:server|serve|web|api|app)$/;
 
@@ -16,7 +16,7 @@ interface MainPackage {
   readonly output: string;
 }
 
-/** The one at the top comes first, then one that is named like a server. */
+/** The package in the root directory comes first, then one with a name typical of a server. */
 function mainPackages(facts: Facts): readonly MainPackage[] {
   const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1];
   if (module === undefined) return [];
@@ -94,14 +94,14 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   };
 }
 
-/** Why the program's file is not all that the release needs; `null` where it is. */
+/** Why the release needs more than the binary. `null` if the binary is enough. */
 function whyWhole(facts: Facts): string | null {
   if (isTracked(facts, 'Procfile')) return 'the commands of the Procfile may need them';
   const beside = filesBeside(facts);
   return beside === null ? null : `${beside.where} reads ${beside.path}`;
 }
 
-/** What the program opens below the directory that it is started in; `null` where its file is all that it needs. */
+/** Finds a path that the program opens under its working directory. `null` if it needs only its binary. */
 function filesBeside(facts: Facts): { readonly where: string; readonly path: string } | null {
   for (const source of sources(facts)) {
     const found = evidence([source], OPENS);

@@ -11,7 +11,10 @@ import { poetry } from './python/poetry.ts';
 import { uv } from './python/uv.ts';
 import type { Stack } from './stack.ts';
 
-/** In the order in which they are asked how the program starts. Each language's most general stack comes last. */
+/**
+ * The stacks, in the order in which `init` asks them for a start command. Each language's most general stack comes
+ * last.
+ */
 export const STACKS: readonly Stack[] = [node, uv, poetry, pip, bundler, go, cargo, gradle, maven];
 
 /** The stack that builds the repository's code in a language. */

@@ -45,7 +45,10 @@ export const node: Stack = {
   },
 };
 
-/** Such as `tsx`, `node --import tsx`, `drizzle-kit`, or whatever a line for the shell starts. */
+/**
+ * Whether the command may need a dev dependency, such as `tsx`, `node --import tsx`, `drizzle-kit`, or any shell
+ * command line.
+ */
 function mayNeedDevelopmentPackage(facts: Facts, { service }: Started): boolean {
   const { path, interpreter, interpreterArgs = [] } = service;
   if (isShellName(interpreter) && interpreterArgs[0] === '-c') return true;
@@ -57,7 +60,7 @@ function mayNeedDevelopmentPackage(facts: Facts, { service }: Started): boolean 
 /** The start script, else the file that package.json names, else a source file with a usual name. */
 function starts(facts: Facts): readonly StartCandidate[] {
   const manifest = manifestOf(facts);
-  // Where both exist, as with NestJS, `start` is for development.
+  // If both scripts exist, as with NestJS, `start` is for development.
   const name = scriptOf(facts, 'start:prod') === null ? 'start' : 'start:prod';
   const script = scriptOf(facts, name);
   const said = `scripts.${name} of package.json is "${script}"`;

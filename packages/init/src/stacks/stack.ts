@@ -6,36 +6,42 @@ import type { BuildStep, Doubt, Guess, Language, ProposedLaunch, Variable } from
 /** A package manager or a language: how its projects are recognised, built and started. Every function is pure. */
 export interface Stack {
   readonly language: Language;
-  /** File names that mark a project of it, such as `go.mod`. `init` reads them at any depth. */
+  /** File names that identify a project of this stack, such as `go.mod`. `init` reads them at any depth. */
   readonly manifests: readonly string[];
-  /** Further tracked files that `init` must read for it. */
+  /** Other tracked files that `init` must read for this stack. */
   readonly reads?: RegExp;
-  /** The programs that `init` looks up on the machine for it. */
+  /** The programs that `init` looks up on the machine for this stack. */
   readonly programs: readonly string[];
-  /** Whether the repository uses it. The last stack of a language is taken if none is used. */
+  /** Whether the repository uses this stack. If it uses none of a language's stacks, the last one is the default. */
   readonly isUsed: (facts: Facts) => boolean;
   /** The project's name; empty where it has none. */
   readonly nameOf: (facts: Facts) => string;
-  /** How the program is started if nobody says so. `init` takes the first that leads to a program. */
+  /** Start commands to try if the user gives none. `init` takes the first that resolves to a program. */
   readonly starts: (facts: Facts) => readonly StartCandidate[];
-  /** What a command of this stack starts, such as `go run .`; `null` for any other command. */
+  /**
+   * Resolves a command of this stack, such as `go run .`, to the program that it starts. Returns `null` for any other
+   * command.
+   */
   readonly resolve?: (facts: Facts, argv: readonly string[], follow: Follow) => Started | null;
   readonly build: (facts: Facts, needs: BuildNeeds) => StackBuild;
 }
 
 export type Follow = (line: CommandLine) => Started | null;
 
-/** A way to start the program. Words may hold `{port}`, `{host}` and `{state}`, and may begin with `NAME=value`. */
+/**
+ * A way to start the program. Arguments may contain `{port}`, `{host}` and `{state}`. The command may begin with
+ * `NAME=value`.
+ */
 export type StartCandidate = { readonly because: string; readonly doubts?: readonly Doubt[] } & (
   | { readonly argv: readonly string[] }
   | { readonly started: Started }
 );
 
-/** What will run from the build's result. */
+/** The commands that will run from the build output. */
 export interface BuildNeeds {
-  /** The service first, then the further processes and the release command. */
+  /** The service first, then the additional processes and the release command. */
   readonly commands: readonly [Started, ...Started[]];
-  /** Packages for development are needed at run time too. */
+  /** Dev dependencies are also needed at run time. */
   readonly keepsDevelopmentPackages: boolean;
 }
 
@@ -46,9 +52,9 @@ export interface GuessedSteps {
 }
 
 export interface StackBuild extends GuessedSteps {
-  /** Left out: the whole directory, as the artifact `app`. */
+  /** Defaults to the whole directory, as the artifact `app`. */
   readonly artifacts?: ProposedLaunch['artifacts'];
-  /** Variables of the running program. */
+  /** Environment variables for the running program. */
   readonly variables?: readonly Variable[];
   /** Variables of the steps. */
   readonly buildVariables?: Readonly<Record<string, string>>;

@@ -8,25 +8,25 @@ import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
 
 /** What the machine and the fleet add to a proposal. */
 export interface BindingResources {
-  /** Absolute; the state's directory. */
+  /** The absolute path of the state directory. */
   readonly stateRoot: string;
   readonly port: number;
   /** Path prefixes by which the route shares its port. */
   readonly prefix?: readonly string[];
   readonly stripPrefix?: boolean;
-  /** Host names that are served to the world, with certificates by ACME. */
+  /** Public host names, which get certificates through ACME. */
   readonly domain?: readonly string[];
-  /** Under a root daemon: the program's user, and the one that takes turns with it. */
+  /** Under a root daemon: the user that the program runs as, and the alternate user. */
   readonly users?: readonly string[];
   /** Commits are pushed from a clone, and there is no origin. */
   readonly push?: boolean;
   /** The route's address, if not loopback. */
   readonly host?: string;
-  /** The program had no router before it, so a proxy on this machine must still be able to name the client. */
+  /** The program ran without the router before, so a local proxy must still be able to pass on the client's address. */
   readonly trustsLoopback?: boolean;
 }
 
-/** The binding of a proposal. Answers also the programs that it needs and that were not found. */
+/** Renders the binding of a proposal. Also returns the required programs that were not found. */
 export function bindingText(
   proposal: AnyProposal,
   facts: Facts,

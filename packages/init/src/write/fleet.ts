@@ -1,6 +1,6 @@
 import { comment, paragraphs, quoted } from './toml.ts';
 
-/** A fleet of one's own: everything in one directory, unless `runtime` or `releases` is absolute. */
+/** Renders a personal fleet. Everything is in one directory, unless `runtime` or `releases` is absolute. */
 export function fleetText(id: string, runtime: string, releases = 'releases'): string {
   return paragraphs([
     comment('A fleet: the targets that one daemon manages. Written by idunn init; all fields: docs/fleet.md.'),

@@ -3,7 +3,7 @@ import { imageLines } from '../dockerfile/write.ts';
 import type { AnyProposal, BuildStep, Packaged, Proposal, ProposedProcess, ProposedSite } from '../model.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
-/** Where a recipe is, from the directory of its program. */
+/** The recipe's path, relative to the program's directory. */
 export const RECIPE = 'deployment/idunn/recipe.toml';
 
 const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
@@ -12,7 +12,10 @@ const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
   tcp: 'Probed repeatedly while it runs. One refused connection does not make it unhealthy.',
 };
 
-/** The recipe of a proposal, with what each line does. `prefix` is the program's directory, from the tree's top. */
+/**
+ * Renders the recipe of a proposal, with comments that explain each line. `prefix` is the program's directory, relative
+ * to the repository root.
+ */
 export function recipeText(proposal: AnyProposal, prefix: string): string {
   const { target, steps, artifacts } = proposal;
   const at = (path: string): string => posix.join(prefix === '' ? '.' : prefix, path);
@@ -136,7 +139,10 @@ args = ["migrate", "--noinput"]`;
 const RELEASE_COMMAND =
   '# Runs in every deployment: first on a copy of the state, then on the state.\n[release_command]';
 
-/** A recipe of `init` without what must not run as root, for a check before the program's user exists. */
+/**
+ * Removes the parts that must not run as root from a recipe that `init` wrote. Used for a check before the program's
+ * user exists.
+ */
 export const withoutMigrations = (recipe: string): string =>
   recipe
     .split('\n\n')

@@ -1,6 +1,6 @@
 import type { ProposedArgument } from '../model.ts';
 
-/** A TOML string: JSON's escapes are TOML's. */
+/** Quotes a TOML string. JSON's escapes are valid in TOML. */
 export const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', '\\u007f');
 
 export const wordOf = (word: ProposedArgument): string =>
@@ -8,16 +8,16 @@ export const wordOf = (word: ProposedArgument): string =>
 
 export const listOf = (words: readonly ProposedArgument[]): string => `[${words.map(wordOf).join(', ')}]`;
 
-/** A comment of one line or several, each begun anew. */
+/** Formats text as a comment, with `#` at the start of each line. */
 export const comment = (text: string): string =>
   text
     .split('\n')
     .map((line) => `# ${line}`.trimEnd())
     .join('\n');
 
-/** Paragraphs of a file, the empty ones left out. */
+/** Joins the paragraphs of a file, omitting empty ones. */
 export const paragraphs = (parts: readonly (string | null)[]): string =>
   `${parts.filter((part) => part !== null && part !== '').join('\n\n')}\n`;
 
-/** A key of a table: bare where TOML lets it be. */
+/** Formats a table key, unquoted if TOML allows that. */
 export const keyOf = (name: string): string => (/^[A-Za-z0-9_-]+$/.test(name) ? name : quoted(name));

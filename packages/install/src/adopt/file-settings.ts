@@ -3,16 +3,16 @@ import type { Setting } from './service.ts';
 
 type FileSetting = Pick<Setting, 'value' | 'unread'>;
 
-/** The variables of a unit's EnvironmentFile=, or without a format of the `.env` that its program may load. */
+/** The variables of a unit's EnvironmentFile=. Without `format`, those of a `.env` that its program may load. */
 export function settingsIn(bytes: Buffer, format?: 'systemd'): (readonly [string, FileSetting])[] {
   const { entries, faults } = parseEnvFile(bytes, format);
   const settings = new Map<string, FileSetting>();
   const unread = (name: string, why: string): unknown => settings.set(name, { value: '', unread: why });
-  // A file that the reader gives up on still says which variables it sets.
+  // Even a file that cannot be parsed shows which variables it sets.
   for (const [, name = ''] of faults.length === 0 ? [] : bytes.toString().matchAll(/^\s*(\w+)\s*=(?!=*$)/gm)) {
     unread(name, 'the file cannot be read up to this variable');
   }
-  // Nothing says which library loads a `.env`, so the most common one must agree.
+  // It is unknown which library loads a `.env`, so the most common one must read the same value.
   const others = format === undefined ? parseEnvFile(bytes, 'dotenv').entries : entries;
   for (const { name, value, line } of entries) {
     if (others.some((one) => one.line === line && one.value === value)) settings.set(name, { value });

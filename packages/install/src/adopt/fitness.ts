@@ -10,7 +10,7 @@ export const listOf = (properties: Properties, ...names: readonly string[]): rea
 export const dependentsOf = (properties: Properties): readonly string[] =>
   listOf(properties, 'RequiredBy', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo');
 
-/** Why a unit cannot be adopted; `null` if nothing in its definition is in the way. */
+/** Why a unit cannot be adopted. `null` if its definition allows adoption. */
 export function whyUnfit(unit: UnitName, properties: Properties, activeDependents: readonly string[]): Declined | null {
   const { name } = unit;
   const { LoadState, ActiveState, MainPID, Transient, RootDirectory = '', RootImage = '' } = properties;
@@ -44,7 +44,7 @@ export function whyUnfit(unit: UnitName, properties: Properties, activeDependent
 export function addressOf({ unit, listens }: Service, wanted: number | undefined): Answer<Listen> {
   const fitting = listens.filter(({ port }) => wanted === undefined || port === wanted);
   const ports = [...new Set(fitting.map(({ port }) => port))];
-  // A socket on `::` takes IPv4 too.
+  // A socket on `::` also accepts IPv4.
   const [first] = fitting.toSorted((a, b) => Number(b.host === '::') - Number(a.host === '::'));
   if (first !== undefined && ports.length === 1) return answered(first);
   const why =
@@ -60,7 +60,7 @@ export function addressOf({ unit, listens }: Service, wanted: number | undefined
   return why;
 }
 
-/** Settings of the unit that have no effect under Idunn, with what corresponds to each. */
+/** Unit settings that have no effect under Idunn, each with its equivalent. */
 const NOT_CARRIED: readonly (readonly [property: string, unset: RegExp, remedy: string])[] = [
   ['ExecStartPre', /^$/, 'Make it a [[step]] of the recipe, or a line of a start script.'],
   ['ExecStartPost', /^$/, 'Let the program do that itself, or make it a [[process]] of the recipe.'],

@@ -27,11 +27,11 @@ export interface Adoption {
   readonly stores: readonly AdoptedStore[];
   readonly databases: readonly string[];
   readonly expectedDowntimeMs: number;
-  /** Of the original databases, when they were copied. */
+  /** The fingerprint of the original databases when they were copied. */
   readonly stamp: string | null;
-  /** Why it goes back by itself. */
+  /** Why the adoption is being reverted automatically. */
   readonly failure: RefusalAnswer | null;
-  /** What the daemon runs if the command dies. A command that gives up leaves it out. */
+  /** The command line that the daemon runs if this command dies. Omitted by a command that gives up. */
   readonly again?: readonly string[];
 }
 
@@ -48,7 +48,7 @@ export type Next =
 
 const FOLLOWS = { stop: 'copy', copy: 'start', start: 'adopted', release: 'resume', return: 'resume' } as const;
 
-/** What follows a step. The unit starts again only where its files hold every write (I1). Pure. */
+/** Decides what follows a step. The unit starts again only if its files hold every write (I1). Pure. */
 export function afterStep(adoption: Adoption, step: Step, result: StepResult): Next {
   if (result.ok) {
     if (step === 'finish' || step === 'resume') return { kind: 'forget' };
@@ -59,17 +59,20 @@ export function afterStep(adoption: Adoption, step: Step, result: StepResult): N
     kind: 'record',
     adoption: { ...adoption, phase, failure: adoption.failure ?? refusal },
   });
-  // Somebody has started the target by hand. Before the copy its data is not the unit's, so a person must choose.
+  // The target was started manually. Before the copy its data is not the unit's, so the operator must choose.
   const runs = refusal.code === 'adopt-target-busy';
   if (step === 'stop' || (step === 'copy' && !runs)) return back('resume');
   if (step === 'start') return back(result.unwritten === true ? 'release' : 'return');
   return step === 'release' && runs ? back('return') : { kind: 'stuck', refusal };
 }
 
-/** The phase in which a command takes up an open adoption; `null` if it cannot do what is asked there. Pure. */
+/**
+ * The phase in which a command resumes an open adoption. `null` if the request is not possible in the current phase.
+ * Pure.
+ */
 export function takeUp(phase: AdoptionPhase, wish: 'on' | 'back' | 'finish'): AdoptionPhase | null {
   if (wish === 'on') return phase;
-  // A way back that is stuck can be given up, once the target serves again.
+  // A stuck revert can be abandoned once the target serves again.
   if (wish === 'finish') return phase === 'adopted' || phase === 'finish' || phase === 'return' ? 'finish' : null;
   if (phase === 'stop' || phase === 'copy') return 'resume';
   if (phase === 'start' || phase === 'adopted') return 'return';
@@ -82,7 +85,7 @@ export interface Driver {
   forget(adoption: Adoption): Promise<void>;
 }
 
-/** Records the adoption, and runs steps until it rests, ends or is stuck. */
+/** Records the adoption and runs steps until it is `adopted`, ends or gets stuck. */
 export async function drive(
   first: Adoption,
   driver: Driver,

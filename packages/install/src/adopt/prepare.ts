@@ -29,7 +29,7 @@ export interface Prepared {
   readonly notes: readonly string[];
 }
 
-/** All that is slow or may be refused, while the unit serves: secrets, plan, build and rehearsal. */
+/** Does everything that is slow or may be refused while the unit still serves: secrets, plan, build and rehearsal. */
 export async function prepare(context: InstallContext, seen: Look, target: string): Promise<Answer<Prepared>> {
   const { client, environment } = context;
   const { service, data, named } = seen;
@@ -93,7 +93,7 @@ export async function prepare(context: InstallContext, seen: Look, target: strin
   return answered({ adoption, rehearsal: rehearsal.value, notes });
 }
 
-/** Gives each stored secret that the binding names, and that has no value, the one of the unit's variable. */
+/** Fills each stored secret that the binding names and that has no value from the unit's variable of the same name. */
 async function storeSecrets({ client }: InstallContext, { service }: Look, target: string): Promise<Answer<unknown>> {
   const listed = await client.secrets(target);
   if (!listed.ok) return listed;

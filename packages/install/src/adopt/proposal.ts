@@ -29,13 +29,13 @@ export interface AdoptWishes {
   readonly target: string;
   readonly health: string | null;
   readonly tcp: boolean;
-  /** The words after `--`, in place of the running command. */
+  /** The arguments after `--`, which replace the running command. */
   readonly start: readonly string[];
 }
 
 const textOf = (word: ProposedArgument): string => (typeof word === 'string' ? word : `{${word.slot}}`);
 
-/** What `init` proposes for the repository, corrected by what the unit is seen to do. Pure. */
+/** What `init` proposes for the repository, corrected by the unit's observed behavior. Pure. */
 export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
   const { service, data, moved, facts, directory } = seen;
   const { name } = service.unit;
@@ -57,7 +57,7 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
   const told = [...base.args, ...variables.map(({ value }) => value)].map(textOf).join(' ');
   const untold = base.health.kind === 'idunn' ? null : whatIsUntold(seen, told);
   if (untold !== null) return untold;
-  // What `init` says of a variable, or of a file to copy by hand, is settled here.
+  // Drop the notes from `init` about these variables and about files to copy manually, because they are resolved here.
   const settled = [...variables, ...base.variables].map((one) => one.name).concat(facts.untracked);
   const stale = new Set(unreached({ ...base, args: [], variables: [] }, [], stores).map(({ what }) => what));
   const isOpen = ({ what }: { readonly what: string }): boolean =>
@@ -98,12 +98,12 @@ function whatIsUntold({ service, moved }: Seen, told: string): Answer<never> | n
   return decline('adopt-state-fixed', `No variable or argument of ${name} names ${fixed.original}.`, remedy);
 }
 
-/** The unit's own variables, then those that it leaves at a default that must change, then the build's. */
+/** The unit's own variables, then unset ones whose default must change, then the build's. */
 function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
   const { service, moved, facts, directory } = seen;
   const own = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate, unread }]): Variable => {
     const why = `set by ${file ?? service.unit.name}`;
-    // As a secret without a value it stops the adoption until the user has set it.
+    // A secret without a value blocks the adoption until the user sets it.
     if (unread !== undefined) return { name, value: '', why: `${why}; ${unread}`, isSecret: true };
     const filled = withSlots(value, name, moved);
     if (filled !== value) return { name, value: filled, why };
@@ -119,13 +119,13 @@ function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
     return value === null ? [] : [{ name: variable.name, value, why: `read in ${variable.where}` }];
   });
   const usual = base.variables.filter(({ name }) => !read.some((one) => one.name === name && one.purpose !== 'known'));
-  // The packages are where the build puts them, wherever the unit had them.
+  // Package paths come from the build, regardless of where the unit had its packages.
   const built = usual.filter(({ value }) => textOf(value).includes('{artifact:'));
   const all = [...built, ...own, ...defaults, ...usual];
   return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
 }
 
-/** The build has its own packages. The unit's are not sealed, and are deleted with it. */
+/** The build has its own packages. The unit's packages are not sealed, and are deleted with the unit. */
 function withoutVirtualenv({ service: { environment }, directory }: Seen): Service['environment'] {
   const kept = new Map(environment);
   kept.delete('VIRTUAL_ENV');

@@ -7,7 +7,7 @@ export interface UnitName {
   readonly user: boolean;
 }
 
-/** What `systemctl show` says. A property that it prints several times has one line for each. */
+/** The output of `systemctl show`. A property that is printed several times has one line per value. */
 export type Properties = Readonly<Record<string, string>>;
 
 export interface Listen {
@@ -17,15 +17,15 @@ export interface Listen {
 
 export interface Setting {
   readonly value: string;
-  /** Why the file's value is not known. `value` is empty then. */
+  /** Why the file's value is unknown. `value` is then empty. */
   readonly unread?: string;
-  /** The environment file that sets it; `null`: the unit or the program's start script does. */
+  /** The environment file that sets it. `null` if the unit or the program's start script sets it. */
   readonly file: string | null;
-  /** That file is not for every user to read. */
+  /** That file is not world-readable. */
   readonly isPrivate: boolean;
 }
 
-/** A unit as it runs. */
+/** A running unit. */
 export interface Service {
   readonly unit: UnitName;
   readonly properties: Properties;
@@ -39,14 +39,14 @@ export interface Service {
   readonly databases: readonly string[];
 }
 
-/** Where a service keeps data. All paths are real. */
+/** Where a service keeps data. All paths are resolved. */
 export interface Data {
   readonly databases: readonly string[];
   /** Directories that hold nothing but its data. */
   readonly directories: readonly string[];
-  /** What else lies beside a database, and is no source. */
+  /** Other files next to a database that are not source code. */
   readonly beside: readonly string[];
-  /** The real path of each text in its arguments and variables that names something that exists. */
+  /** The resolved path of each argument or variable value that names an existing file or directory. */
   readonly paths: ReadonlyMap<string, string>;
 }
 
@@ -55,23 +55,23 @@ export const isWithin = (path: string, directory: string): boolean =>
 
 export const systemctlOf = ({ user }: UnitName): string => (user ? 'systemctl --user' : 'systemctl');
 
-/** The command that continues an adoption. It names the fleet if the command at hand had to. */
+/** The command that continues an adoption. It includes `--fleet` if the current command did. */
 export const commandOf = ({ name, user }: UnitName, fleet?: Located): string => {
   const flag = fleet?.by === '--fleet' ? ` --fleet ${shellLine([fleet.directory])}` : '';
   return `idunn adopt ${user ? '--user ' : ''}${name}${flag}`;
 };
 
-/** The reason with which the way back takes a target down. `idunn status` knows such a target by it. */
+/** The reason recorded when a revert takes a target down. `idunn status` recognizes such a target by it. */
 export const reasonToLeave = ({ name }: UnitName): string => `going back to ${name}`;
 export const isReasonToLeave = (reason: string): boolean => /^going back to \S+\.service$/.test(reason);
 
 const OPTION = String.raw`(?:--?[\w-]+=)?`;
-/** A URL of SQLite has three slashes before a relative path, or by another library's rule before an absolute one. */
+/** In a SQLite URL, three slashes precede a relative path. In some libraries they precede an absolute one. */
 const PATH_WORDS = [String.raw`sqlite3?(?:\+\w+)?:///`, '(?:jdbc:)?sqlite3?:|file:', ''].map(
   (scheme) => new RegExp(String.raw`^(${OPTION}(?:${scheme}))([^?]+)(\?.*)?$`),
 );
 
-/** The ways to read a word as a path with something around it, the likeliest first. */
+/** The ways to split an argument into a path with a prefix and a suffix, most likely first. */
 export const pathsIn = (word: string): readonly (readonly [before: string, path: string, after: string])[] =>
   PATH_WORDS.flatMap((pattern) => {
     const [, before = '', path, after = ''] = pattern.exec(word) ?? [];

@@ -7,14 +7,14 @@ import { commandOf, reasonToLeave, systemctlOf } from './service.ts';
 import { type Concluded, patiently, pause, statusOf, transact } from './transact.ts';
 import { type Declined, decline, failure } from './why.ts';
 
-/** How much longer than expected a side may take to serve, in milliseconds. */
+/** How much longer than expected the unit or the target may take to serve, in milliseconds. */
 const OVERDUE_MS = 120_000;
 const DONE = { ok: true } as const;
 
-/** The effects of an adoption. Each step looks first, so it can be repeated after a death at any point (I6). */
+/** The effects of an adoption. Each step observes first, so it can be repeated after a crash at any point (I6). */
 export class AdoptionSteps {
   readonly #context: InstallContext;
-  /** When this command stopped the side that served, and when it saw the other serve. */
+  /** When this command stopped the serving side, and when it saw the other side serve. */
   stoppedAtMs: number | null = null;
   servedAtMs: number | null = null;
   keptIn: readonly string[] = [];
@@ -36,7 +36,7 @@ export class AdoptionSteps {
     return left.length === 0 ? DONE : decline('adopt-step-failed', `Process ${left.join(', ')} outlived ${unit.name}.`);
   }
 
-  /** Without the daemon this fails at once: the unit can come back, and its files are as they were. */
+  /** Fails immediately without the daemon, because the unit's files are unchanged and it can start again. */
   async copy(adoption: Adoption): Promise<StepResult> {
     const { id, unit, target, commit, stores, databases } = adoption;
     const context = this.#context;
@@ -45,7 +45,7 @@ export class AdoptionSteps {
     const stamp = stampOf(databases);
     if (stores.length === 0) return DONE;
     for (;;) {
-      // A command that was killed may have left its restore at work.
+      // A killed command may have left its restore running.
       const status = await statusOf(context, target);
       if (!status.ok) return status;
       if (status.value?.transaction?.kind !== 'restore') break;
@@ -53,7 +53,7 @@ export class AdoptionSteps {
     }
     const packed = await context.client.adopt({ action: 'pack', target, commit, stores: [...stores], unit: unit.name });
     if (!packed.ok) return packed;
-    // The daemon knows the adoption's own commands by its id.
+    // The daemon recognizes the adoption's own commands by the adoption's id.
     const operationId = `${context.environment.freshId('op')}:${id}`;
     const asked = { operationId, target, reason: `adopting ${unit.name}` };
     const restored = expect(await transact(context, { ...asked, kind: 'restore', file: packed.value.file }), 'done');
@@ -67,11 +67,11 @@ export class AdoptionSteps {
     const context = this.#context;
     const untilMs = context.environment.nowMs() + adoption.expectedDowntimeMs + OVERDUE_MS;
     const waited: string[] = [];
-    // Nobody serves meanwhile, so a freeze is not waited for. After its fence a deployment has deadlines of its own.
+    // Nothing serves meanwhile, so do not wait for a freeze. After its fence, a deployment has its own deadlines.
     const giveUp = async ({ id: transaction, waitingOn, freezes }: TransactionAnswer): Promise<void> => {
       const isFrozen = freezes.at(-1)?.admittedAt === null;
       if (waited.length > 0 || !(isFrozen || context.environment.nowMs() > untilMs)) return;
-      // A freeze is on record a moment before the wait is.
+      // A freeze is recorded slightly before the wait is.
       waited.push(waitingOn?.what ?? (isFrozen ? `the freeze of ${target}` : 'its phase'));
       await context.client.command({ kind: 'cancel', operationId: `${id}:cancel`, transaction });
     };
@@ -90,7 +90,7 @@ export class AdoptionSteps {
     const pids = status.ok ? (status.value?.admitted?.processes ?? []).map(({ pid }) => pid) : [];
     const holder = holdersOf(databases, stores).find(({ pid }) => pids.includes(pid));
     if (holder === undefined) return DONE;
-    // Its writes are in the originals, which Idunn's copy must not replace.
+    // The program wrote to the originals, so Idunn's copy must not replace them.
     const reason = `Under Idunn, ${holder.says}: it does not use the path that it is given.`;
     const down = await this.#down(adoption);
     return { ...decline('adopt-state-fixed', reason), unwritten: down.ok };
@@ -145,7 +145,7 @@ export class AdoptionSteps {
     return DONE;
   }
 
-  /** The drop-in stays: the unit would serve the data of the day of its adoption. */
+  /** The drop-in stays, because the unit would serve stale data from the day of the adoption. */
   async finish({ unit, target }: Adoption): Promise<StepResult> {
     const properties = await show(unit);
     if (properties['LoadState'] !== 'loaded') return DONE;

@@ -4,10 +4,10 @@ import { type Store } from '@idunn/init';
 import { type Data, isWithin } from './service.ts';
 import { decline } from './why.ts';
 
-/** `--store ID=PATH`, with real paths. */
+/** `--store ID=PATH`, with resolved paths. */
 export type Named = ReadonlyMap<string, string>;
 
-/** The stores for a new recipe: each directory whole, and each database that lies in none. */
+/** The stores for a new recipe: each directory as a whole, and each database outside those directories. */
 export function proposeStores({ databases, directories }: Data, named: Named): readonly AdoptedStore[] {
   const all = [...databases, ...directories];
   const outermost = all.filter((path) => !directories.some((other) => other !== path && isWithin(path, other)));
@@ -64,6 +64,6 @@ export function matchStores(declared: readonly Store[], data: Data, named: Named
   return unclear(`${lost} is data of the unit, and no store holds it.`, 'Add a [[state.store]] for it to the recipe.');
 }
 
-/** What lies beside a database and would not move. */
+/** The files next to a database that would not be moved. */
 export const leftBehind = ({ beside }: Data, stores: readonly AdoptedStore[]): readonly string[] =>
   beside.filter((path) => !stores.some(({ original }) => isWithin(path, original) || isWithin(original, path)));

@@ -2,13 +2,13 @@ import { type Answer, type CommandRequest, type TargetStatus, type TransactionAn
 import type { InstallContext } from '../system/context.ts';
 
 const LOOK_AGAIN_MS = 40;
-/** How long a daemon that is gone is waited for, where nothing is safe without it. */
+/** How long to wait for an unreachable daemon in steps that are unsafe without it. */
 const DAEMON_MS = 60_000;
 
 export const pause = ({ environment }: InstallContext): Promise<void> =>
   new Promise((wake) => void environment.after(LOOK_AGAIN_MS, wake));
 
-/** Asks again while the daemon is away: its unit restarts it. */
+/** Retries while the daemon is unreachable, because its unit restarts it. */
 export async function patiently<T>(context: InstallContext, ask: () => Promise<Answer<T>>): Promise<Answer<T>> {
   let untilMs: number | null = null;
   for (;;) {
@@ -28,7 +28,7 @@ export async function statusOf({ client }: InstallContext, target: string): Prom
 
 export type Concluded = NonNullable<TransactionAnswer['result']> & { readonly repeated: boolean };
 
-/** Submits a command and waits for its outcome. `meanwhile` sees it at each look. */
+/** Submits a command and waits for its outcome. Calls `meanwhile` on each poll. */
 export async function transact(
   context: InstallContext,
   request: CommandRequest,

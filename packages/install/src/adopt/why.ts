@@ -6,7 +6,7 @@ export interface Declined {
   readonly refusal: RefusalAnswer;
 }
 
-/** A refusal of the command's own; the remedy is the catalogue's unless a more exact one is at hand. */
+/** A refusal by the command itself. The remedy defaults to the catalogue's. */
 export const decline = (code: Code, reason: string, remedy: string = catalogue[code].remedy): Declined => ({
   ok: false,
   refusal: { code, reason, remedy },
@@ -14,6 +14,6 @@ export const decline = (code: Code, reason: string, remedy: string = catalogue[c
 
 export const unsupported = (reason: string, remedy: string): Declined => decline('adopt-unsupported', reason, remedy);
 
-/** What an effect threw. */
+/** Converts an error thrown by an effect into a refusal. */
 export const failure = (error: unknown): Declined =>
   decline('adopt-step-failed', `${error instanceof Error ? error.message : String(error)}.`);

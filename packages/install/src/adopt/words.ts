@@ -3,14 +3,14 @@ import type { AdoptedStore } from '@idunn/client';
 import { isInterpreter, purposeOf } from '@idunn/init';
 import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
 
-/** What Idunn chooses from now on. */
+/** The address and paths that Idunn chooses from now on. */
 export interface Moved {
   readonly listen: Listen;
   readonly stores: readonly AdoptedStore[];
   readonly paths: Data['paths'];
 }
 
-/** A real path as a slot, if it lies in a store. */
+/** A resolved path as a slot, if it is inside a store. */
 export function slotOf(path: string, stores: readonly AdoptedStore[]): string | null {
   const store = stores.find(({ original }) => isWithin(path, original));
   return store === undefined ? null : `{state-path:${store.id}}${path.slice(store.original.length)}`;
@@ -28,7 +28,7 @@ export function withSlots(word: string, name: string | null, { listen, stores, p
   if (name !== null && !LISTEN_NAME.test(name)) return word;
   const [, option = '', host = '', colon = '', port] = ADDRESS.exec(word) ?? [];
   if (port === String(listen.port)) return `${option}${host === '' ? '' : '{endpoint-host}'}${colon}{endpoint-port}`;
-  // Another service on this machine may be named by the same address, but never by a wildcard.
+  // The same address may refer to another service on this machine, but a wildcard never does.
   const isOwn = name === null || /^(?:HOST|BIND|LISTEN)/.test(name);
   const [, flag = '', value] = /^(--?[\w-]+=)?(.*)$/s.exec(word) ?? [];
   return value === '0.0.0.0' || value === '::' || (isOwn && value === listen.host) ? `${flag}{endpoint-host}` : word;
@@ -40,7 +40,7 @@ const SECRET_VALUE = /:\/\/[^/\s]*:[^/\s]*@|-----BEGIN |^(?=.*\d)(?=.*[A-Za-z])[
 export const looksSecret = (name: string, value: string): boolean =>
   purposeOf(name) === 'secret' || SECRET_NAME.test(name) || SECRET_VALUE.test(value);
 
-/** The option whose value looks secret, or the place of such an argument; `null` if there is none. */
+/** The option whose value looks secret, or the position of such an argument. `null` if there is none. */
 export function secretArgument(argv: readonly string[]): string | null {
   for (const [index, word] of argv.entries()) {
     const [, option, value = argv[index + 1] ?? '-'] = /^(--?[\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
@@ -53,10 +53,10 @@ export function secretArgument(argv: readonly string[]): string | null {
 
 const PACKAGE_PROGRAM = /(?:^|\/)(?:\.?venv|env|\.local|usr(?:\/local)?)\/bin\/([^/]+)$/;
 
-/** The running command as a person would type it in `directory`: programs by name, files by relative path. */
+/** The running command as a user would type it in `directory`: programs by name, files by relative path. */
 export function commandIn({ argv, directory: from }: Service, directory: string): readonly string[] {
   const [program = '', first = ''] = argv;
-  // A console script of Python, or npm itself, is started by the interpreter of its first line.
+  // A Python console script, or npm itself, is started by the interpreter in its shebang line.
   const isScript = isInterpreter(basename(program)) && PACKAGE_PROGRAM.test(first);
   return (isScript ? argv.slice(1) : argv).map((word, index) => {
     const path = resolve(from, word);

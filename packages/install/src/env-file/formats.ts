@@ -1,10 +1,10 @@
 import type { EnvFormat } from './names.ts';
 
-/** What the reader of one value may ask of the file. */
+/** The context that a value's reader gets from the file parser. */
 export interface Assignment {
   /** Marks the assignment as unreadable. */
   fault(why: string): '';
-  /** The value that an earlier line gave to a variable, or a fault. */
+  /** The value that an earlier line assigned to a variable. Records a fault if there is none. */
   variable(name: string): string;
   isSet(name: string): boolean;
 }
@@ -12,7 +12,7 @@ export interface Assignment {
 /** `rest` is the file from just after the `=`. `null`: a quote is never closed. */
 type ValueReader = (rest: string, at: Assignment) => { readonly length: number; readonly value: string } | null;
 type Decode = (text: string, at: Assignment) => string;
-/** A pattern for the value, whose one group is what `Decode` gets. */
+/** A pattern for the value. Its single group is passed to `Decode`. */
 type Form = readonly [RegExp, Decode];
 
 const COMMAND = 'it has a command, which Idunn does not run';
@@ -37,7 +37,7 @@ const firstOf =
     return null;
   };
 
-/** Replaces each match of `special`: a backslash with what it escapes, a reference or a command. */
+/** Replaces each match of `special`, which is a backslash escape, a reference or a command. */
 const replacing =
   (special: RegExp, escaped: (sequence: string, at: Assignment) => string = asItIs): Decode =>
   (text, at) =>
@@ -87,7 +87,7 @@ const kamal = firstOf(
   [BARE, (text, at) => ruby(before(/#/, text), at)],
 );
 
-/** A value of several pieces without a gap. Each has single quotes, double quotes or none. */
+/** A value made of adjacent pieces. Each has single quotes, double quotes or none. */
 const joined =
   (piece: RegExp, double: Decode, bare: Decode): ValueReader =>
   (rest, at) => {
@@ -118,7 +118,7 @@ const systemd = joined(
 const godotenv = replacing(/\\.|\$(?:[A-Z0-9_]+|\{\w*\}?)/gs, (one) => (/[nr]/.test(one) ? controlOrItself(one) : one));
 const dokku: ValueReader = (rest, at) => firstOf([DOUBLE, godotenv])(rest, at) ?? shell(rest, at);
 
-/** A `$` within a word is more often part of a password or a hash. The import names such a line. */
+/** A `$` inside a word is more often part of a password or a hash. The import reports such a line. */
 const EXPANDED = /^`[^`]+`$|\$[{(]|^\$[A-Z_][A-Z0-9_]*$/;
 const withoutReference: Decode = (text, at) =>
   EXPANDED.test(text.trim()) || [...text.matchAll(/\$(\w+)/g)].some(([, name = '']) => at.isSet(name))

@@ -8,7 +8,7 @@ export interface EnvEntry {
   readonly value: string;
 }
 
-/** It names its line and never quotes it: the line may hold a value (F30). */
+/** A fault gives its line number and never quotes the line, which may hold a value (F30). */
 export interface EnvFault {
   readonly line: number;
   readonly why: string;
@@ -17,9 +17,11 @@ export interface EnvFault {
 }
 
 export interface EnvFile {
-  /** As given, or as the file says itself. `null`: it was read by the rules that most tools share. */
+  /**
+   * The given format, or the one that the file declares. `null`: the file was read by the rules that most tools share.
+   */
   readonly format: EnvFormat | null;
-  /** In the order of the file, also where a name comes twice. */
+  /** In file order, including duplicate names. */
   readonly entries: readonly EnvEntry[];
   readonly faults: readonly EnvFault[];
 }
@@ -30,7 +32,7 @@ const WITHOUT_EXPORT = /^[ \t]*([^\s=#]+)[ \t]*=/;
 const CUT_KEY = 'it has only the first line of a key; put the key in quotes, or store it with idunn secret set';
 const BLANK = /^[^\S\n]*(?:#[^\n]*)?(?:\n|$)/;
 
-/** The tools skip a line that they do not understand, which would lose a value silently. Here it is a fault. */
+/** Other tools skip a line that they cannot parse, which silently loses a value. Here such a line is a fault. */
 export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
   const decoded = decodeText(bytes);
   if ('fault' in decoded) {

@@ -4,11 +4,11 @@ import { OWN_ACCOUNTS, type SetupAccount, type SetupChange, type SetupRecord } f
 
 export interface WantedAccount extends SetupAccount {
   readonly purpose: string;
-  /** An existing group; `null` for one of its own name. */
+  /** An existing group. `null` creates a group with the user's name. */
   readonly group: string | null;
 }
 
-/** What `useradd` takes everywhere. */
+/** The names that every `useradd` accepts. */
 const NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
 
 export const accountsOf = ({ target, users, group, stateRoot }: BoundNeeds): WantedAccount[] =>

@@ -26,7 +26,7 @@ export async function applyChanges(
   changes: readonly SetupChange[],
   onDone: (change: SetupChange) => void = () => undefined,
 ): Promise<Answer<unknown>> {
-  // Services with users of their own pass through what is made here, whatever this shell's umask is.
+  // Services with their own users must traverse the directories created here, regardless of this shell's umask.
   process.umask(0o022);
   for (const change of changes) {
     for (const action of change.actions) {

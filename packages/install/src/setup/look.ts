@@ -13,10 +13,10 @@ import { environmentFile, type SetupFacts, type SetupRecord, type UnitState } fr
 import type { SetupPlace } from './place.ts';
 import { STAMP } from './unit-text.ts';
 
-/** These belong to one session; systemd gives the daemon its own. */
+/** These belong to one login session. systemd gives the daemon its own values. */
 const OF_SESSION: ReadonlySet<string> = new Set(['HOME', 'TMPDIR', 'XDG_RUNTIME_DIR', 'NODE_COMPILE_CACHE']);
 
-/** Only reads. */
+/** Gathers the facts for setup. Read-only. */
 export async function lookAtSetup(environment: InstallEnvironment, place: SetupPlace): Promise<Answer<SetupFacts>> {
   const { fleet, directories } = place;
   const { user } = environment;
@@ -59,7 +59,7 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
   });
 }
 
-/** Outside the fleet's directories: a fleet that moves to another machine takes none of this with it. */
+/** Stored outside the fleet's directories, so that it stays behind when a fleet moves to another machine. */
 export const recordFileOf = ({ root, home }: InstallEnvironment, id: string): string =>
   join(root ? '/var/lib/idunn' : join(home, '.local/state/idunn'), `${id}.setup.json`);
 
@@ -116,7 +116,10 @@ async function runningDaemon({ directories }: SetupPlace, unit: Unit): Promise<A
   return answered({ pid, idle, keptBy: await keeperOf(pid, unit) });
 }
 
-/** Another unit whose main process is the daemon or a command that waits for it: the installed one, or the fleet's. */
+/**
+ * Finds another unit whose main process is the daemon, or a command that waits for it: the installed command or the
+ * fleet's.
+ */
 async function keeperOf(pid: number, unit: Unit): Promise<string | null> {
   const group = /^0::(.*\.service)(?:\/idunn-daemon)?$/m.exec(await proc(pid, 'cgroup'))?.[1];
   if (group === undefined || basename(group) === unit.name) return null;

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { SetupFacts } from './model.ts';
 
 const DEFAULT = 1_024;
-/** As sysctl.d(5) has them: of files with one name, the first directory's counts. */
+/** In the order of sysctl.d(5): for files with the same name, the first directory wins. */
 const DIRECTORIES = ['/etc/sysctl.d', '/usr/local/lib/sysctl.d', '/usr/lib/sysctl.d'];
 const SETTING = /^\s*-?net[./]ipv4[./]ip_unprivileged_port_start\s*=\s*(\d+)\s*$/gm;
 
-/** A value that was only set by `sysctl` is gone after a reboot, and the routes with it. */
+/** A value set only with `sysctl` is lost at a reboot, and the routes would then fail. */
 export async function lowestPort(directories: readonly string[] = DIRECTORIES): Promise<SetupFacts['lowestPort']> {
   const files = new Map<string, string>();
   for (const directory of directories.toReversed()) {

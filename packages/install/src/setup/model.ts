@@ -3,7 +3,7 @@ import type { Unit } from '../system/unit.ts';
 
 export type SetupArgv = readonly [string, ...string[]];
 
-/** One effect on the machine. `root` ones go through sudo for anybody else. */
+/** One effect on the machine. For a non-root user, `root` actions run through sudo. */
 export type SetupAction =
   | { readonly kind: 'directory'; readonly path: string }
   | { readonly kind: 'write'; readonly path: string; readonly text: string; readonly mode: '0600' | '0644' }
@@ -15,7 +15,7 @@ export type SetupAction =
   | { readonly kind: 'end-fleet' }
   | { readonly kind: 'unit'; readonly verb: 'start' | 'stop' | 'restart' };
 
-/** What a person confirms: a sentence, and the effects that make it true. */
+/** What the user confirms: a sentence, and the effects that implement it. */
 export interface SetupChange {
   readonly what: string;
   readonly actions: readonly SetupAction[];
@@ -29,11 +29,11 @@ export interface SetupPlan {
 
 export interface SetupAccount {
   readonly name: string;
-  /** The state root of its target; `null` for one without state, and for Idunn's own accounts. */
+  /** The state root of its target. `null` for a target without state, and for Idunn's own accounts. */
   readonly state: string | null;
 }
 
-/** What setup made beside the unit. It is written before any of that, so that `--remove` undoes this and no more. */
+/** What setup created besides the unit. It is written beforehand, so that `--remove` undoes exactly this. */
 export interface SetupRecord {
   readonly schema: 'idunn.setup-record/v1';
   readonly accounts: readonly SetupAccount[];
@@ -43,9 +43,9 @@ export interface SetupRecord {
   readonly lowestPortBefore: number | null;
 }
 
-/** What systemd says of the unit. */
+/** The unit's state according to systemd. */
 export interface UnitState {
-  /** It has not read the unit's present files. */
+  /** systemd has not loaded the unit's current files. */
   readonly stale: boolean;
   readonly enabled: boolean;
   readonly active: string;
@@ -58,10 +58,10 @@ export interface UnitState {
 /** The machine as setup finds it. */
 export interface SetupFacts {
   readonly user: { readonly name: string; readonly uid: number };
-  /** `text`: the `fleet.toml` of a fleet that is not there yet. */
+  /** `text`: the `fleet.toml` of a fleet that does not exist yet. */
   readonly fleet: { readonly id: string; readonly directory: string; readonly text: string | null };
   readonly directories: readonly string[];
-  /** The one of them that holds the fleet's records. */
+  /** The directory among them that holds the fleet's records. */
   readonly stateDirectory: string;
   readonly bindings: readonly BoundNeeds[];
   /** The command of the fleet's version of Idunn. */
@@ -69,7 +69,7 @@ export interface SetupFacts {
   readonly unit: Unit;
   /** The text of the unit's file. */
   readonly written: string | null;
-  /** `null`: systemd does not answer, as for a user who has no session. */
+  /** `null` if systemd does not respond, such as for a user without a session. */
   readonly state: UnitState | null;
   /** Whether this user's systemd has units of other fleets. */
   readonly otherFleets: boolean;
@@ -77,15 +77,15 @@ export interface SetupFacts {
   readonly record: SetupRecord | null;
   /** The variables of this shell that a daemon needs. */
   readonly variables: Readonly<Record<string, string>>;
-  /** Those of the accounts and paths in question that exist. */
+  /** The relevant accounts and paths that exist. */
   readonly accounts: ReadonlySet<string>;
   readonly paths: ReadonlySet<string>;
   readonly lingers: boolean;
   /** The lowest port that every user may listen on. */
   readonly lowestPort: { readonly now: number; readonly atBoot: number };
-  /** The daemon that answers. `idle`: no target runs. `keptBy`: a unit of somebody else's that runs it. */
+  /** The running daemon. `idle`: no target runs. `keptBy`: another unit that runs it. */
   readonly daemon: { readonly pid: number; readonly idle: boolean; readonly keptBy: string | null } | null;
-  /** Whether any process stands in the fleet's scope. */
+  /** Whether any process is in the fleet's scope. */
   readonly scopeActive: boolean;
 }
 
@@ -97,7 +97,7 @@ export const NOTHING_MADE: SetupRecord = {
   lowestPortBefore: null,
 };
 
-/** A root daemon reads repositories as the first, and runs `host-native` steps as the second. */
+/** A root daemon reads repositories as the first account, and runs `host-native` steps as the second. */
 export const OWN_ACCOUNTS: readonly string[] = ['idunn-reader', 'idunn-steps'];
 
 export const PORTS = { key: 'net.ipv4.ip_unprivileged_port_start', file: '/etc/sysctl.d/60-idunn-ports.conf' } as const;

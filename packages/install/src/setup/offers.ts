@@ -1,11 +1,11 @@
 import { delimiter, join } from 'node:path';
 import { exists } from '../system/write-once.ts';
 
-/** A driver whose program is installed. Whether it answers is for `doctor` to try, once a binding names it. */
+/** A driver whose program is installed. `doctor` tests whether it works, once a binding names it. */
 export interface DriverOffer {
   readonly driver: string;
   readonly program: string;
-  /** The line of a binding that chooses it. */
+  /** The binding line that selects it. */
   readonly binding: string;
   readonly page: string;
 }

@@ -13,12 +13,12 @@ import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/init';
 import type { InstallEnvironment } from '../system/context.ts';
 import { exists } from '../system/write-once.ts';
 
-/** The fleet that a target is added to, and what it gets there. */
+/** The fleet that a target is added to, and the target's resources there. */
 export interface FleetPlacement {
   readonly directory: string;
-  /** fleet.toml of a fleet that is made now; `null` for one that is there. */
+  /** The text of fleet.toml for a new fleet. `null` for an existing one. */
   readonly text: string | null;
-  /** What `--fleet` must say in the next commands; `null` where the fleet is found without it. */
+  /** The value of `--fleet` for the next commands. `null` if the fleet is found without it. */
   readonly flag: string | null;
   readonly stateRoot: string;
   /** The directories that a service's user must reach. */
@@ -26,10 +26,10 @@ export interface FleetPlacement {
   readonly port: number;
 }
 
-/** A Unix socket's path has 107 bytes; the longest below the runtime directory takes 36 of them. */
+/** A Unix socket path has at most 107 bytes. The longest one below the runtime directory uses 36 of them. */
 export const LONGEST_RUNTIME_BYTES = 71;
 
-/** Finds the fleet as every command does; one that `--fleet` names and that is not there is made. */
+/** Finds the fleet as every command does. If `--fleet` names a fleet that does not exist, plans a new one. */
 export async function placeInFleet(
   environment: InstallEnvironment,
   options: { readonly fleet?: string; readonly port?: number },

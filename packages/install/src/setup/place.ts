@@ -29,7 +29,7 @@ export interface SetupPlace {
 
 const STANDARD_ID = 'main';
 
-/** Finds the fleet as every command does. Without one, it is the one to be made where later commands look. */
+/** Finds the fleet as every command does. If there is none, plans a new one where later commands will look. */
 export async function placeSetup(
   environment: InstallEnvironment,
   option: string | undefined,
@@ -41,7 +41,7 @@ export async function placeSetup(
   const located = await locateFleet({ option, directory, home, variable });
   if (located.ok) return existing(environment, await realpath(located.value.directory), standard);
   const place = named === undefined ? standard : resolve(directory, named);
-  // A pointer that leads nowhere is a mistake, and no bare machine.
+  // A pointer file that leads nowhere is a mistake, not a machine without a fleet.
   const bare = located.refusal.code === 'fleet-not-found' && (named !== undefined || !(await hasPointer(directory)));
   if (!bare || (await exists(join(place, FLEET_FILE)))) return located;
   const trusted = await checkFleetTrusted(place);
@@ -98,11 +98,11 @@ const underSystemd = (environment: InstallEnvironment): Account => ({
 const hasPointer = async (at: string): Promise<boolean> =>
   (await exists(join(at, POINTER_FILE))) || (dirname(at) !== at && hasPointer(dirname(at)));
 
-/** The real path that a directory will have. */
+/** The real path that a directory will have once it exists. */
 const resolved = (path: string): Promise<string> =>
   realpath(path).catch(async () => join(await resolved(dirname(path)), basename(path)));
 
-/** The directories are written out, so that every shell finds the daemon, also after `su` and under cron. */
+/** The directories are explicit, so that every shell finds the daemon, even after `su` and under cron. */
 const fleetText = (id: string, directories: FleetDirectories, owners: readonly string[]): string =>
   paragraphs([
     comment('A fleet: the targets that one daemon manages. Written by idunn setup; all fields: docs/fleet.md.'),

@@ -13,7 +13,10 @@ import {
 } from './model.ts';
 import { environmentText, fitsUnit, stampOf, unitText } from './unit-text.ts';
 
-/** What is missing, and nothing else: the plan after a finished setup is empty, and after a broken one is the rest. */
+/**
+ * Plans only what is missing. The plan is empty after a finished setup, and holds the remainder after an interrupted
+ * one.
+ */
 export function planSetup(facts: SetupFacts, allowPort: number | null): Answer<SetupPlan> {
   const obstacle = obstacleIn(facts);
   if (obstacle !== null) return obstacle;
@@ -45,7 +48,7 @@ export function planSetup(facts: SetupFacts, allowPort: number | null): Answer<S
   return answered({ changes, kept: [] });
 }
 
-/** Whether the unit's file is somebody else's, or that of another fleet with the same id. */
+/** Whether the unit's file was not written by setup, or belongs to another fleet with the same id. */
 export const isForeign = ({ written, fleet }: SetupFacts): boolean =>
   written !== null && !written.split('\n').includes(fleetLine(fleet.directory));
 
@@ -86,7 +89,10 @@ const createFleet = (directory: string, id: string, text: string): SetupChange =
   ],
 });
 
-/** A capability would pass to every service, bubblewrap refuses to run with one, and a user unit can have none. */
+/**
+ * Uses sysctl instead of a capability. Every service would inherit a capability, bubblewrap refuses to run with one,
+ * and a user unit cannot have one.
+ */
 const allowPorts = (port: number, now: number): SetupChange => ({
   what: `let every user of this machine listen on ports from ${port}`,
   actions: [
@@ -127,7 +133,7 @@ function daemonChanges(facts: SetupFacts): SetupChange[] {
   const start = { kind: 'unit', verb: 'start' } as const;
   if (daemon !== null && daemon.pid !== state?.pid) {
     const what = `replace the daemon, pid ${daemon.pid}, by one under systemd; services keep running`;
-    // A start that is under way may just be failing on the old daemon's lock.
+    // Use restart, because a start in progress may be failing on the old daemon's lock.
     return [
       {
         what,

@@ -14,9 +14,9 @@ import {
 } from './model.ts';
 import { isForeign } from './plan.ts';
 
-/** Undoes what the record names. What services or their state still need stays, and stays in the record. */
+/** Undoes what the record lists. Anything that services or their state still need is kept, and stays in the record. */
 export function planRemoval(facts: SetupFacts): SetupPlan {
-  // The record of this id is then the other fleet's.
+  // The record with this id then belongs to the other fleet.
   if (isForeign(facts)) return { changes: [], kept: [] };
   const { fleet, daemon, state, user, record } = facts;
   const ends = facts.written !== null && daemon?.idle === true && daemon.pid === state?.pid;
@@ -40,7 +40,7 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   }
   const accounts = record.accounts.filter(({ name }) => facts.accounts.has(name));
   const needed = new Map(accounts.map((account) => [account.name, needOf(account, facts, running)]));
-  // An alternate user goes before the user whose group it has.
+  // Delete an alternate user before the user whose group it shares.
   for (const { name } of accounts.toReversed()) {
     const because = needed.get(name) ?? null;
     if (because === null) add(`delete the user ${name}`, { kind: 'run', argv: ['userdel', name] });
@@ -74,7 +74,7 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   return { changes, kept };
 }
 
-/** The file goes after the stop and the link, so that a removal that was cut short finds the unit again. */
+/** The file is deleted after the stop and the link, so that an interrupted removal finds the unit again. */
 export function removeUnit({ unit, written, state }: Pick<SetupFacts, 'unit' | 'written' | 'state'>): SetupChange[] {
   const reload = { kind: 'run', argv: systemctl(unit, 'daemon-reload') } as const;
   if (written === null) {
@@ -88,7 +88,7 @@ export function removeUnit({ unit, written, state }: Pick<SetupFacts, 'unit' | '
   return [{ what: `stop the daemon, and delete the unit ${unit.name}`, actions }];
 }
 
-/** The next account that is created gets a deleted one's number, and with it the files. */
+/** Why an account must be kept. The next new account would get a deleted account's uid, and with it the files. */
 function needOf({ name, state }: SetupAccount, facts: SetupFacts, running: boolean): string | null {
   const bound = facts.bindings.find(({ users }) => users.includes(name));
   if (bound !== undefined) return `the binding of ${bound.target} names it`;

@@ -3,7 +3,7 @@ import { digestJson } from '@idunn/kernel';
 import { fleetLine } from '../system/unit.ts';
 import { environmentFile, type SetupFacts } from './model.ts';
 
-/** The variable by which a running daemon shows which text of the unit it was started from. */
+/** The variable that shows which unit text a running daemon was started from. */
 export const STAMP = 'IDUNN_UNIT_STAMP';
 
 type UnitFacts = Pick<SetupFacts, 'fleet' | 'command' | 'unit' | 'stateDirectory'>;
@@ -19,7 +19,7 @@ export function unitText(facts: UnitFacts): string {
     `Description=Idunn, fleet ${fleet.id}`,
     fleetLine(fleet.directory),
     ...(system ? ['Wants=network-online.target', 'After=network-online.target remote-fs.target'] : []),
-    // Before its disk is mounted the daemon would begin new records, and bring nothing back.
+    // If its disk were not mounted yet, the daemon would create new records and restart nothing.
     ...(system ? [`RequiresMountsFor=${quoted(facts.stateDirectory)}`] : []),
     'StartLimitIntervalSec=0',
     '',
@@ -40,7 +40,7 @@ function serviceLines({ fleet, command, unit }: UnitFacts): string[] {
     `EnvironmentFile=-${literal(environmentFile(fleet.directory))}`,
     'SyslogIdentifier=idunn',
     'Type=notify',
-    // The daemon's child tells systemd, and only root's may speak in its parent's name.
+    // The daemon's child notifies systemd, and only a root child may do so on its parent's behalf.
     `NotifyAccess=${system ? 'main' : 'all'}`,
     'TimeoutStartSec=10min',
     'Restart=always',
@@ -73,7 +73,7 @@ const literal = (text: string): string => text.replaceAll('%', '%%');
 
 const quoted = (word: string): string => `"${literal(word)}"`;
 
-/** systemd starts no program whose path has one of these, and reads the path of an environment file as a pattern. */
+/** systemd refuses a program path with one of these characters, and treats an environment file's path as a pattern. */
 export const fitsUnit = (path: string): boolean => !/[\p{Cc}"'\\*?[]/u.test(path);
 
 export const environmentText = (variables: Readonly<Record<string, string>>): string =>

@@ -6,16 +6,16 @@ export interface InstallEnvironment {
   readonly home: string;
   /** Who runs the command. */
   readonly user: { readonly name: string; readonly uid: number };
-  /** Whether we run as root, which has default directories of its own. */
+  /** Whether the command runs as root, which has its own default directories. */
   readonly root: boolean;
   variable(name: string): string | undefined;
   readonly err: { write(text: string): void; readonly terminal: boolean };
   nowMs(): number;
   /** Calls `fire` once after `delayMs` unless the returned function is called first. */
   after(delayMs: number, fire: () => void): () => void;
-  /** Calls `fire` when the person interrupts (Ctrl-C) or the program is asked to end. */
+  /** Calls `fire` on Ctrl-C or SIGTERM. */
   onInterrupt(fire: () => void): () => void;
-  /** An id that nobody has used; later ones are greater as text, which keeps the newest receipts. */
+  /** An unused id. Later ids sort higher as text, so the newest receipts are the ones kept. */
   freshId(prefix: string): string;
 }
 

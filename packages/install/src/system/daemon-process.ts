@@ -6,12 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { type Answer, answered, declined, type Problem } from '@idunn/client';
 import { SMALL_HEAP } from '@idunn/kernel';
 
-/** Without it V8 lets young objects of each thread take 48 MB before it looks for garbage. */
+/** Without this flag, V8 lets each thread's young generation grow to 48 MB before it collects garbage. */
 const YOUNG_SPACE = '--max-semi-space-size=2';
-/** The daemon mostly waits: V8's last optimising compiler would cost it more memory and time than it saves. */
+/** The daemon mostly waits, so V8's top-tier optimising compiler would cost more memory and time than it saves. */
 const NO_TOP_TIER = '--max-opt=2';
 
-/** The daemon is a program of its own, found through its package; the command never imports it. */
+/** The daemon is a separate program, found through its package. The CLI never imports it. */
 const daemonArgs = (fleet: string): string[] => [
   YOUNG_SPACE,
   NO_TOP_TIER,
@@ -21,7 +21,7 @@ const daemonArgs = (fleet: string): string[] => [
   fleet,
 ];
 
-/** Runs the daemon in this terminal; signals reach it through the process group. Answers its exit code. */
+/** Runs the daemon in this terminal, where signals reach it through the process group. Returns its exit code. */
 export function startForeground(fleet: string, command: string | null): Promise<number> {
   const child = spawn(
     command ?? process.execPath,
@@ -33,7 +33,7 @@ export function startForeground(fleet: string, command: string | null): Promise<
   );
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on('SIGTERM', forward);
-  // Ctrl-C reaches the daemon by itself; we only must not end before it.
+  // Ctrl-C reaches the daemon directly. This process only has to outlive it.
   process.on('SIGINT', () => undefined);
   return new Promise((resolve, reject) => {
     child.on('error', reject);
@@ -41,7 +41,7 @@ export function startForeground(fleet: string, command: string | null): Promise<
   });
 }
 
-/** Becomes the daemon, so that it is the main process of its unit. */
+/** Replaces this process with the daemon, so that the daemon is its unit's main process. */
 export function becomeDaemon(fleet: string): never {
   const argv = [process.execPath, ...daemonArgs(fleet), '--systemd'];
   process.execve?.(process.execPath, argv, { ...SMALL_HEAP, ...process.env });
@@ -50,7 +50,10 @@ export function becomeDaemon(fleet: string): never {
 
 const SHOWN_LINES = 20;
 
-/** Where its programs and directories are, and how Node reaches the network. A shell holds tokens beside these. */
+/**
+ * The variables that the daemon keeps: where its programs and directories are, and how Node reaches the network. Other
+ * shell variables may hold tokens.
+ */
 export const KEPT_VARIABLES = [
   ...'PATH HOME TMPDIR TZ LANG XDG_STATE_HOME XDG_RUNTIME_DIR XDG_CACHE_HOME XDG_CONFIG_HOME DOCKER_CONFIG'.split(' '),
   ...'NODE_OPTIONS NODE_COMPILE_CACHE NODE_EXTRA_CA_CERTS NODE_USE_SYSTEM_CA NODE_USE_ENV_PROXY'.split(' '),
@@ -58,7 +61,7 @@ export const KEPT_VARIABLES = [
 ];
 
 /**
- * Starts the daemon in the background; answers when it serves, with its refusal, or with the last lines of its
+ * Starts the daemon in the background. Resolves once it serves, or else with its refusal or the last lines of its
  * output.
  */
 export async function startDetached(
@@ -66,7 +69,7 @@ export async function startDetached(
   logs: string,
   variable: (name: string) => string | undefined,
 ): Promise<Answer<'started'>> {
-  // The releases may lie beside the logs, and other users must pass through to them.
+  // The releases may be stored next to the logs, so other users must be able to traverse the parent directory.
   mkdirSync(dirname(logs), { recursive: true, mode: 0o755 });
   mkdirSync(logs, { recursive: true, mode: 0o700 });
   const output = join(logs, 'daemon.out');
@@ -93,8 +96,8 @@ export async function startDetached(
 }
 
 /**
- * What the daemon writes to its pipe before it closes it: `ready` or its refusal. Its death closes the pipe too, so
- * this ends.
+ * Reads what the daemon writes to its pipe before closing it: `ready` or its refusal. The daemon's exit also closes the
+ * pipe, so this always ends.
  */
 async function firstWord(pipe: Readable): Promise<string> {
   let text = '';

@@ -1,7 +1,7 @@
 import type { Answer, RefusalAnswer } from '@idunn/client';
 import { type Code, catalogue } from '@idunn/kernel';
 
-/** A refusal of the command's own, with the catalogue's remedy unless a more exact one is at hand. */
+/** A refusal by the command itself. The remedy defaults to the catalogue's. */
 export const decline = (
   code: Code,
   reason: string,

@@ -5,8 +5,9 @@ import type { FleetDirectories } from '@idunn/client';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /**
- * What Idunn makes in each of its directories. `fleet.toml` may name a directory that holds other things too, so
- * nothing else is deleted. The records and keys go last: until then a daemon can start, and the command be repeated.
+ * What Idunn creates in each of its directories. `fleet.toml` may name a directory that holds other things too, so
+ * nothing else is deleted. The records and keys are deleted last. Until then a daemon can start, and the command can be
+ * repeated.
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['cache', /^(?:git|stages|tools|builds|exports|inputs|steps|prebuilt|arriving|installed)$/],
@@ -32,8 +33,8 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
 ];
 
 /**
- * Deletes the files of a fleet of which nothing runs, and each of its directories that is then empty. Answers the
- * entries that are left in the others.
+ * Deletes the files of a stopped fleet, and each of its directories that is then empty. Returns the entries left in the
+ * other directories.
  */
 export async function removeFleetFiles(directories: FleetDirectories): Promise<readonly string[]> {
   for (const [name, own] of OWN) {
@@ -42,18 +43,18 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
     if (name === 'releases' && entries.some((entry) => isSealed(join(directories.releases, entry)))) continue;
     for (const entry of entries) await removeTree(join(directories[name], entry));
   }
-  // Each removed site has taken its own directory along; another fleet's may still be there.
+  // Each removed site has already deleted its own directory. Another fleet's site may still be there.
   await rmdir(join(directories.releases, 'sites')).catch(() => undefined);
   // An application may keep files under this name too.
   for (const name of ['migrations/runs', 'migrations'])
     await rmdir(join(directories.state, name)).catch(() => undefined);
   const left: string[] = [];
-  // The longest first, because one may lie in another.
+  // Longest first, because one directory may be inside another.
   for (const directory of [...new Set(Object.values(directories))].toSorted((a, b) => b.length - a.length)) {
     const entries = await namesIn(directory);
     left.push(...entries.map((entry) => join(directory, entry)));
     if (entries.length > 0) continue;
-    // A mount point, or a directory in one that is not ours, cannot go.
+    // A mount point, or a directory whose parent belongs to another user, cannot be removed.
     await rmdir(directory).catch(({ code }: NodeJS.ErrnoException) => code === 'ENOENT' || left.push(directory));
   }
   return left.toSorted();
@@ -67,7 +68,7 @@ const namesIn = (directory: string): Promise<readonly string[]> =>
     throw error;
   });
 
-/** Whether a process runs. One that has exited and waits for its parent does not. */
+/** Whether a process is running. A zombie does not count. */
 export async function isRunning(pid: number): Promise<boolean> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => null);
   return stat !== null && !stat.slice(stat.lastIndexOf(')')).startsWith(') Z');

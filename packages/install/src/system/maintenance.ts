@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Answer, MaintenanceOrders } from '@idunn/client';
 import { decline } from './decline.ts';
 
-/** Has the daemon's own code work on a fleet's files, in a program of its own: the command never imports it. */
+/** Runs the daemon's own code on a fleet's files in a separate process, so that the CLI never imports it. */
 export async function maintain<Kind extends keyof MaintenanceOrders>(
   directory: string,
   kind: Kind,

@@ -1,17 +1,17 @@
 import { execFile } from 'node:child_process';
 
-/** How a program of the system ended. `code` is `null` if it could not be started, or was ended by a signal. */
+/** The result of a system program. `code` is `null` if it could not be started or was killed by a signal. */
 export interface Ran {
   readonly code: number | null;
   readonly out: string;
-  /** Its complaint, or why it could not be started. */
+  /** Its error output, or why it could not be started. */
   readonly said: string;
 }
 
 /** `useradd` and `sysctl` are in directories that a user's own PATH often lacks. */
 export const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Runs one of the system's own programs by argv. It finds the user's systemd also after `su` or `sudo -u`. */
+/** Runs a system program by argv. It finds the user's systemd even after `su` or `sudo -u`. */
 export function runSystemProgram([program, ...args]: readonly [string, ...string[]], input = ''): Promise<Ran> {
   const env = { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8', XDG_RUNTIME_DIR: `/run/user/${process.geteuid?.()}` };
   return new Promise((resolve) => {

@@ -5,7 +5,7 @@ import type { InstallEnvironment } from './context.ts';
 import { runSystemProgram } from './system-program.ts';
 import { exists } from './write-once.ts';
 
-/** The systemd service of a fleet's daemon: a system unit for root, and a user unit for anybody else. */
+/** The systemd service of a fleet's daemon: a system unit for root, and a user unit for any other user. */
 export interface Unit {
   readonly name: string;
   readonly manager: 'system' | 'user';
@@ -19,10 +19,10 @@ export function unitOf({ root, home }: Pick<InstallEnvironment, 'root' | 'home'>
     : { name, manager: 'user', file: join(home, '.config/systemd/user', name) };
 }
 
-/** As sd_booted(3) tells it. */
+/** The same test as sd_booted(3). */
 export const systemdRuns = (): Promise<boolean> => exists('/run/systemd/system');
 
-/** The line by which a unit names its fleet: two fleets in different directories may have one id. */
+/** The line that names a unit's fleet directory. Two fleets in different directories may have the same id. */
 export const fleetLine = (directory: string): string => `X-IdunnFleet=${JSON.stringify(directory)}`;
 
 /** The unit that `idunn setup` wrote for this fleet; `null` if systemd does not run its daemon. */
@@ -52,7 +52,7 @@ export const journalctl = ({ manager, name }: Unit): [string, ...string[]] => [
 
 const SHOWN_LINES = '20';
 
-/** Touches the daemon alone. A start or restart returns when the daemon answers, or with its last lines. */
+/** Affects only the daemon. A start or restart returns once the daemon responds, or else with its last log lines. */
 export async function controlUnit(unit: Unit, verb: 'start' | 'stop' | 'restart'): Promise<Answer<'done'>> {
   const words = systemctl(unit, verb, unit.name);
   const ran = await runSystemProgram([...words, '--no-ask-password']);

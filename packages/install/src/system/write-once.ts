@@ -7,7 +7,7 @@ export const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Writes a new file that only its owner may write; throws `EEXIST` for one that came in between. */
+/** Writes a new file that only its owner may write. Throws `EEXIST` if the file has appeared meanwhile. */
 export async function writeOnce(
   path: string,
   text: string,
@@ -19,14 +19,14 @@ export async function writeOnce(
   for (let made = path; made.length >= first.length; made = dirname(made)) await lchown(made, owner.uid, owner.gid);
 }
 
-/** A directory that only its owner enters; one that is there stays as it is. */
+/** Creates a directory that only its owner may enter. An existing directory is left unchanged. */
 export async function makeOwnDirectory(path: string): Promise<void> {
-  // A workload with a user of its own must be able to pass through the directories above its state.
+  // A workload with its own user must be able to traverse the directories above its state.
   await mkdir(dirname(path), { recursive: true, mode: 0o711 });
   await mkdir(path, { recursive: true, mode: 0o700 });
 }
 
-/** Replaces a file whole. With `keepsCopy`, its text stays beside it as `FILE.old`. */
+/** Replaces a file atomically. With `keepsCopy`, the previous text is kept as `FILE.old`. */
 export async function replaceFile(path: string, text: string, keepsCopy: boolean): Promise<void> {
   const { mode, uid, gid } = await stat(path);
   if (keepsCopy) await copyFile(path, `${path}.old`);

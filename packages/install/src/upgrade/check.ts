@@ -13,8 +13,8 @@ const unfit = (version: KeptVersion, reason: string, detail?: RefusalAnswer['det
   decline('version-unfit', `${nameOf(version)} ${reason}`, detail === undefined ? {} : { detail });
 
 /**
- * Runs a version from where it is kept, and has it read the fleet's files and a copy of the records. `null`: it runs,
- * and is too old to be asked more.
+ * Runs a kept version, and has it read the fleet's files and a copy of the records. `null`: it runs, but is too old for
+ * that check.
  */
 export async function askVersion(
   { located }: InstallContext,
@@ -31,11 +31,14 @@ export async function askVersion(
 
 export interface MoveCheck {
   readonly check: FleetCheck | null;
-  /** What the history has beyond the copy that must come back; `null` if the records stay. */
+  /** The history entries that are newer than the copy that must be restored. `null` if the current records stay. */
   readonly lost: readonly string[] | null;
 }
 
-/** A full disk may have kept a revocation from being copied, so the copies count only without a daemon. */
+/**
+ * Prefers the daemon's list, because a full disk may have kept a revocation from being copied. The copies are used only
+ * without a daemon.
+ */
 async function revokedBuilds({ client, directories }: InstallContext): Promise<readonly string[]> {
   const lives = await client.lives();
   if (lives.ok) return lives.value.builds.flatMap(({ state, build }) => (state === 'revoked' ? short(build) : []));
@@ -45,7 +48,7 @@ async function revokedBuilds({ client, directories }: InstallContext): Promise<r
   return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
 }
 
-/** Everything that can refuse a move, before anything is stopped. */
+/** Runs every check that can refuse a version change, before anything is stopped. */
 export async function checkMove(
   context: InstallContext,
   versions: string,
@@ -54,7 +57,7 @@ export async function checkMove(
   const asked = await askVersion(context, versions, to);
   if (!asked.ok) return asked;
   const check = asked.value;
-  // A binding that is faulty today does not hold up an upgrade.
+  // A binding that is already faulty does not block an upgrade.
   const now = await context.client.fleet();
   const files = (check?.faulty ?? [])
     .filter(({ file }) => now.ok && !now.value.faults.some((fault) => fault.file === file))

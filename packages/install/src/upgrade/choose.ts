@@ -3,11 +3,11 @@ import { decline } from '../system/decline.ts';
 import type { Intent } from './steps.ts';
 import type { KeptVersion } from './versions.ts';
 
-/** What is on the machine when an upgrade is asked for. */
+/** The machine's state when an upgrade is requested. */
 export interface Standing {
-  /** What a command that was killed has left. */
+  /** The intent that a killed command left. */
   readonly pending: Intent | null;
-  /** Of the daemon that runs, else of `current`. */
+  /** The version of the running daemon, or else of `current`. */
   readonly from: IdunnVersion | null;
   /** Whether a daemon answers. */
   readonly answers: boolean;
@@ -22,10 +22,10 @@ export type Wish =
 
 export type VersionMove = Omit<Intent, 'id' | 'reason'> & Partial<Intent>;
 
-/** From which version to which. A pending intent is taken up if it leads to the same one. */
+/** Chooses the source and target versions. A pending intent is resumed if it has the same target. */
 export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish): Answer<VersionMove> {
   const back = wish.kind === 'back';
-  // What an unfinished upgrade leads to is nothing to come back to, unless it serves: it may have done so for weeks.
+  // The target of an unfinished upgrade is a fallback only if it is serving. It may have served for weeks.
   const { from, fallback } = pending === null || (now.answers && !back) ? now : pending;
   const to = wish.kind !== 'back' ? wish.version : pending === null ? previous : pending.back ? pending.to : fallback;
   if (to === null) {

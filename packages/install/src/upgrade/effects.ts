@@ -11,7 +11,7 @@ import { saveIntent } from './standing.ts';
 import type { UpgradeEffects } from './steps.ts';
 import { commandOf, type KeptVersion, linked, point } from './versions.ts';
 
-/** A daemon ends itself by force after ten seconds. */
+/** A daemon forces its own exit after ten seconds. */
 const STOP_MS = { orderly: 15_000, most: 30_000 };
 const SETTLE_LIMIT_MS = 120_000;
 const LOOK_MS = 100;
@@ -20,7 +20,7 @@ export interface UpgradeContext {
   readonly context: InstallContext;
   readonly versions: string;
   readonly unit: Unit | null;
-  /** Tells a person of a step. */
+  /** Reports a step to the user. */
   readonly say: (line: string) => void;
   readonly onRecordsAside: (file: string | null) => void;
 }
@@ -53,7 +53,7 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
       const check = await askVersion(context, versions, version);
       if (!check.ok) return check;
       if (check.value?.unreadable === null) return answered(null);
-      // A daemon from before builds had names cannot read the ticket of a newer observer, and would deploy nothing.
+      // A daemon that predates named builds cannot read a newer observer's ticket, and would deploy nothing.
       if (version.unnamed === true) await endObserver(context.directories);
       const aside = await maintain(located.directory, 'returnRecords', { build: version.build });
       if (aside.ok && aside.value !== null) {

@@ -8,12 +8,12 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { decline } from '../system/decline.ts';
 import { runCommand } from './run-command.ts';
 
-/** From a git address npm builds all of Idunn. */
+/** Given a git address, npm builds all of Idunn. */
 const INSTALL_LIMIT_MS = 1_800_000;
 
 /**
- * Has npm install a package out of the way, and runs its command with these words: a version knows best how it is
- * upgraded to. Answers the exit code.
+ * Installs a package with npm into a temporary prefix, and runs its command with these arguments. Each version handles
+ * the upgrade to itself. Returns the exit code.
  */
 export async function runPackage(
   { spec, directory, versions }: { readonly spec: string; readonly directory: string; readonly versions: string },
@@ -25,7 +25,7 @@ export async function runPackage(
   };
   const file = resolve(directory, spec);
   const isFile = existsSync(file) && /\.(?:tgz|tar\.gz)$/.test(spec);
-  // npm would take a path that is not there for a repository on GitHub, and ask it.
+  // npm would treat a missing path as a GitHub repository, and try to fetch it.
   if (!isFile && /^[^:]*(?:\.tgz|\.tar\.gz)$|^[^:@]*\/|^\./.test(spec)) return unusable('is no package file');
   const prefix = join(versions, `.package-${process.pid}`);
   try {

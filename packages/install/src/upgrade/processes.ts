@@ -12,7 +12,7 @@ export interface SeenProcess {
 
 const DAEMON = /\/daemon\/(?:dist\/main\.js|src\/main\.ts)$/;
 
-/** `null` if it has ended, or is not ours to look at. */
+/** Returns `null` if the process has exited or this user may not inspect it. */
 async function processOf(pid: number): Promise<SeenProcess | null> {
   try {
     const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
@@ -37,7 +37,10 @@ const identityOf = (path: string): Promise<{ readonly file: string; readonly uid
     () => null,
   );
 
-/** Our own processes of a program whose first option names this very directory, and not its namesake in a container. */
+/**
+ * This user's processes of a program whose first option names exactly this directory. The same path inside a container
+ * does not match.
+ */
 async function runningOn(program: RegExp, option: string, directory: string): Promise<readonly number[]> {
   const own = await identityOf(directory);
   const pids: number[] = [];
@@ -51,16 +54,17 @@ async function runningOn(program: RegExp, option: string, directory: string): Pr
   return pids;
 }
 
-/** The fleet's daemons, also one that does not answer yet or any more. */
+/** The fleet's daemons, including any that do not respond. */
 export const daemonsOf = (fleet: string): Promise<readonly number[]> => runningOn(DAEMON, '--fleet', fleet);
 
-/** Ends the observer and deletes its activation. The next daemon starts the one of its own records. */
+/** Kills the observer and deletes its activation. The next daemon starts the observer from its own records. */
 export async function endObserver({ state, runtime }: FleetDirectories): Promise<void> {
   for (const pid of await runningOn(/\/observer\/dist\/main\.js$/, '--store', join(state, 'observer'))) {
     const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '');
     const line = environment.split('\0').find((one) => one.startsWith('IDUNN_ACTIVATION_DIRECTORY='));
     const name = /\/([0-9a-f]+)$/.exec(line ?? '')?.[1];
-    // The files first: whoever is killed in between still finds the process, and by it the files.
+    // Delete the files first. If this command is killed in between, a rerun still finds the process, and through it the
+    // files.
     if (name !== undefined) for (const part of ['own', 'a']) await removeTree(join(runtime, part, name));
     signal(pid, 'SIGKILL');
   }
@@ -70,11 +74,11 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // It has just ended.
+    // The process has just exited.
   }
 }
 
-/** From now on this process goes on when its terminal hangs up, or the reader of its output goes away. */
+/** Makes this process survive a terminal hang-up or a closed output pipe. */
 export function outliveTerminal(): void {
   const ignore = (): void => undefined;
   process.on('SIGHUP', ignore);
@@ -89,7 +93,7 @@ export interface RunningDaemon {
   readonly isDetached: boolean;
 }
 
-/** Where a daemon that answers runs from. */
+/** Finds the installation that a running daemon was started from. */
 export async function examine({ pid, build, startedAt }: Version): Promise<RunningDaemon> {
   const { words = [], executable = '' } = (await processOf(pid)) ?? {};
   const main = words.find((word) => DAEMON.test(word)) ?? '';

@@ -2,7 +2,9 @@ import { execFile } from 'node:child_process';
 import { type Answer, answered, type Problem } from '@idunn/client';
 import { decline } from '../system/decline.ts';
 
-/** A daemon takes up what runs before it answers, and a check reads all records: a slow disk may draw out both. */
+/**
+ * A daemon adopts the running processes before it responds, and a check reads all records. A slow disk may delay both.
+ */
 const LIMIT_MS = 180_000;
 const SHOWN_LINES = 20;
 
@@ -10,7 +12,7 @@ export type CommandRun =
   | { readonly ok: true; readonly out: string }
   | { readonly ok: false; readonly out: string; readonly lastOutput: string[] };
 
-/** Runs a program in this command's own environment, which says where a user's directories and npm's settings are. */
+/** Runs a program with this command's environment, which locates the user's directories and npm's settings. */
 export function runCommand(program: string, words: readonly string[], limitMs = LIMIT_MS): Promise<CommandRun> {
   return new Promise((resolve) => {
     execFile(program, words, { timeout: limitMs, maxBuffer: 67_108_864 }, (error, out, err) => {
@@ -21,11 +23,11 @@ export function runCommand(program: string, words: readonly string[], limitMs = 
   });
 }
 
-/** The refusal that another `idunn` has printed as JSON, if it has. */
+/** The refusal that another `idunn` printed as JSON, if any. */
 export const refusalIn = ({ out }: CommandRun): Problem['refusal'] | null =>
   out.includes('"idunn.refusal/v1"') ? (JSON.parse(out) as Problem).refusal : null;
 
-/** Has the command of another version start its daemon in the background. */
+/** Starts the daemon in the background through another version's command. */
 export async function startThrough(command: string, fleet: string): Promise<Answer<'started'>> {
   const ran = await runCommand(command, ['--fleet', fleet, 'daemon', '--detach', '--json']);
   if (ran.ok) return answered('started');

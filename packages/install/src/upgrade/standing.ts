@@ -23,7 +23,7 @@ export async function saveIntent(versions: string, intent: Intent | null): Promi
   if (written.kind !== 'durable') throw Object.assign(new Error(written.because), { syscall: 'write' });
 }
 
-/** Looks at the fleet's versions. One that a daemon runs from elsewhere is kept, to come back to. */
+/** Reads the fleet's versions. If the daemon runs from another location, that version is kept as the fallback. */
 export async function standingOf(versions: string, daemon: Version | null): Promise<Standing> {
   const current = await linked(versions, 'current');
   const fallback = intact(daemon === null ? current : await keepRunning(versions, daemon));
@@ -37,21 +37,21 @@ export async function standingOf(versions: string, daemon: Version | null): Prom
   };
 }
 
-/** A clone may have been built again or deleted. */
+/** A clone may have been rebuilt or deleted. */
 const intact = (version: KeptVersion | null): KeptVersion | null =>
   version !== null && installationAt(version)?.build === version.build ? version : null;
 
 async function keepRunning(versions: string, daemon: Version): Promise<KeptVersion | null> {
   const { installation, node } = await examine(daemon);
   if (daemon.build !== undefined && installation === null) return linked(versions, daemon.build);
-  // This command names its build, so a daemon that does not has been started from other files.
+  // This command reports its build, so a daemon that reports none was started from other files.
   if (installation === null || (daemon.build === undefined && installation.root === ownInstallation().root))
     return null;
   const unnamed = daemon.build === undefined ? { unnamed: true as const } : {};
   return keep(versions, { ...installation, storeFormat: daemon.storeFormat ?? 1, ...unnamed }, [node]);
 }
 
-/** Deletes the versions that are neither linked nor running, copies of the records for no way back, and drafts. */
+/** Deletes versions that are neither linked nor running, record copies that no fallback needs, and drafts. */
 export async function prune(versions: string, state: string): Promise<void> {
   const pending = await pendingIn(versions);
   const previous = await linked(versions, 'previous');
@@ -69,7 +69,7 @@ export async function prune(versions: string, state: string): Promise<void> {
     if (!/^[0-9a-f]{12}$/.test(name) || needed.some((version) => version?.build === name)) continue;
     if (running.some(({ executable, words }) => [executable, ...words].some((word) => word.includes(`/${name}/dist/`))))
       continue;
-    // Half a version must not pass for a whole one.
+    // Rename first, so that a partly deleted version never looks complete.
     const gone = join(versions, `.gone-${process.pid}`);
     await rename(path, gone);
     await removeTree(gone);

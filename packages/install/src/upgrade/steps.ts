@@ -2,61 +2,67 @@ import { type Answer, answered, type IdunnVersion, type RefusalAnswer } from '@i
 import { decline } from '../system/decline.ts';
 import type { KeptVersion, VersionLink } from './versions.ts';
 
-/** An upgrade or a way back. It is on the disk before anything changes, and until everything is done. */
+/** An upgrade or a downgrade. It is stored on disk before anything changes, and until everything is done. */
 export interface Intent {
   readonly id: string;
   readonly back: boolean;
   readonly from: IdunnVersion | null;
-  /** `from`, if its files are still there. */
+  /** The `from` version, if its files still exist. */
   readonly fallback: KeptVersion | null;
   readonly to: KeptVersion;
   readonly reason: string | null;
-  /** The records may go back to the copy that a version has left, if it cannot read them. */
+  /** If a version cannot read the records, they may be replaced by the copy that this version left. */
   readonly mayForget: boolean;
-  /** Why `to` was given up. */
+  /** Why the move to `to` was abandoned. */
   readonly failure: RefusalAnswer | null;
 }
 
-/** What an upgrade does to a machine. Each effect looks first, so it may be repeated (I6). */
+/** What an upgrade does to a machine. Each effect observes first, so it is safe to repeat (I6). */
 export interface UpgradeEffects {
   save(intent: Intent | null): Promise<void>;
   current(): Promise<KeptVersion | null>;
   point(link: VersionLink, to: KeptVersion | null): Promise<void>;
-  /** Whether a daemon of this version answers. */
+  /** Whether a daemon of this version responds. */
   runs(version: KeptVersion): Promise<boolean>;
-  /** Sees every daemon of the fleet gone. */
+  /** Stops every daemon of the fleet and waits until they are gone. */
   stop(): Promise<Answer<unknown>>;
-  /** Keeps a verified copy of the records as this version has left them. */
+  /** Keeps a verified copy of the records as this version left them. */
   saveRecords(version: KeptVersion): Promise<Answer<unknown>>;
-  /** Brings that copy back, if the version cannot read the records. Answers where they went, if it did. */
+  /**
+   * Restores that copy if the version cannot read the records. In that case, returns where the newer records were
+   * moved.
+   */
   fitRecords(version: KeptVersion): Promise<Answer<string | null>>;
-  /** Undoes that: the records come back from `aside`, and the version has its copy again. */
+  /** Undoes `fitRecords`: restores the records from `aside`, and puts the version's copy back. */
   regainRecords(version: KeptVersion, aside: string): Promise<Answer<unknown>>;
   /** Starts the daemon of `current`. */
   start(): Promise<Answer<unknown>>;
-  /** Waits until the daemon has replaced its helpers. Answers those that it has not; refused if it does not last. */
+  /**
+   * Waits until the daemon has replaced its helpers, and returns those that it has not. Refused if the daemon does not
+   * stay up.
+   */
   settle(version: KeptVersion): Promise<Answer<readonly string[]>>;
-  /** Enters the upgrade in the history, if the daemon that runs can. */
+  /** Records the upgrade in the history, if the running daemon supports that. */
   record(intent: Intent): Promise<void>;
 }
 
 export type UpgradeEnding =
   | { readonly outcome: 'done'; readonly outdated: readonly string[] }
   | { readonly outcome: 'rolled-back'; readonly refusal: RefusalAnswer }
-  /** `second`: why the former version did not come back either. */
+  /** `second`: why the former version did not start again either. */
   | { readonly outcome: 'failed'; readonly refusal: RefusalAnswer; readonly second: RefusalAnswer | null };
 
-/** Carries out an intent from wherever an earlier command was killed. */
+/** Carries out an intent, resuming wherever an earlier command was killed. */
 export async function carryOut(effects: UpgradeEffects, intent: Intent): Promise<UpgradeEnding> {
   if (intent.failure !== null) return fallBack(effects, intent, intent.failure);
   await effects.save(intent);
-  // A daemon from before builds had names cannot enter it afterwards.
+  // Record first, because a daemon that predates named builds cannot record the upgrade afterwards.
   if (intent.to.unnamed === true) await effects.record(intent);
   const left = await leave(effects, intent).catch(unusable);
   if (!left.ok) return fallBack(effects, intent, left.refusal);
   const moved = await moveTo(effects, intent.to, intent).catch(unusable);
   if (!moved.ok) return fallBack(effects, { ...intent, mayForget: true }, moved.refusal);
-  // There is one step back: a repeated `--back` must not go forward again.
+  // Only one step back is kept. A repeated `--back` must not go forward again.
   if (intent.back) await effects.point('previous', null);
   else if (intent.from?.build !== intent.to.build) await effects.point('previous', intent.fallback);
   await effects.record(intent);
@@ -64,7 +70,7 @@ export async function carryOut(effects: UpgradeEffects, intent: Intent): Promise
   return { outcome: 'done', outdated: moved.value };
 }
 
-/** A file that cannot be written, as on a full disk, must not end the command while no daemon runs. */
+/** A write failure, such as on a full disk, must not abort the command while no daemon runs. */
 function unusable(error: unknown): Answer<never> {
   if (error instanceof Error && 'syscall' in error) return decline('files-unusable', error.message);
   throw error;
@@ -84,7 +90,7 @@ async function fallBack(effects: UpgradeEffects, given: Intent, refusal: Refusal
   return { outcome: 'failed', refusal, second: moved?.refusal ?? null };
 }
 
-/** Copies the records for the way back. Once `current` has moved on, another version may have written to them. */
+/** Copies the records for a later downgrade. Once `current` has changed, another version may have written to them. */
 async function leave(effects: UpgradeEffects, { back, fallback, to }: Intent): Promise<Answer<unknown>> {
   if (back || fallback === null || fallback.build === to.build) return answered(null);
   const current = await effects.current();
@@ -95,7 +101,7 @@ async function leave(effects: UpgradeEffects, { back, fallback, to }: Intent): P
   return stopped.ok ? effects.saveRecords(fallback) : stopped;
 }
 
-/** The link moves first, so that whoever starts a daemon from then on starts the right one. */
+/** The link moves first, so that any daemon started from then on has the right version. */
 async function moveTo(
   effects: UpgradeEffects,
   version: KeptVersion,
@@ -109,7 +115,8 @@ async function moveTo(
   if (!fitted.ok) return fitted;
   const started = await effects.start();
   if (started.ok) return effects.settle(version);
-  // Nobody has served on the older records, so the newer ones are still true. systemd may be trying again.
+  // No daemon has served on the older records, so the newer ones are still valid. Stop first, because systemd may be
+  // retrying.
   if (back && fitted.value !== null && (await effects.stop()).ok) await effects.regainRecords(version, fitted.value);
   return started;
 }

@@ -7,11 +7,13 @@ import { type IdunnInstallation, ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { shellQuoted } from '../shell.ts';
 
-/** A version that a fleet can run. A package is copied, so its root is the copy; the others stay where they are. */
+/** A version that a fleet can run. A package is copied, so its root is the copy. Other kinds stay where they are. */
 export interface KeptVersion extends IdunnInstallation {
   /** The newest format of the record store that it opens. */
   readonly storeFormat: number;
-  /** From before `idunn upgrade`: its daemon does not name its build, and its command cannot check a fleet. */
+  /**
+   * The version predates `idunn upgrade`. Its daemon does not report its build, and its command cannot check a fleet.
+   */
   readonly unnamed?: true;
 }
 
@@ -22,22 +24,25 @@ export interface FleetLocation {
   readonly directories: FleetDirectories;
 }
 
-/** Among the releases, because programs with users of their own start through Idunn's launcher. */
+/** Stored with the releases, because programs with their own users start through Idunn's launcher. */
 export const versionsOf = async ({ located, directories }: FleetLocation, id?: string): Promise<string> =>
   join(directories.releases, '.idunn', id ?? (await fleetIdIn(located.directory)) ?? '');
 
-/** The command of the version that the fleet runs. The path stays the same over upgrades; it need not exist yet. */
+/** The command of the version that the fleet runs. The path stays the same across upgrades, and need not exist yet. */
 export const currentCommand = async (fleet: FleetLocation, id?: string): Promise<string> =>
   commandOf(await versionsOf(fleet, id), 'current');
 
-/** Makes this command's version the fleet's, unless the fleet has one. Answers `currentCommand`. */
+/** Makes this command's version the fleet's current one, unless the fleet already has one. Returns `currentCommand`. */
 export async function ensureCurrent(fleet: FleetLocation): Promise<string> {
   const versions = await versionsOf(fleet);
   if ((await linked(versions, 'current')) === null) await point(versions, 'current', await keepOwn(versions));
   return commandOf(versions, 'current');
 }
 
-/** The command that starts the fleet's daemon; `null` if this one does. A clone does until a version is chosen. */
+/**
+ * The command that starts the fleet's daemon, or `null` if that is this command. A clone starts it itself until a
+ * version is chosen.
+ */
 export async function daemonStarter(fleet: FleetLocation): Promise<string | null> {
   const [versions, own] = [await versionsOf(fleet), ownInstallation()];
   if (own.kind === 'package') await ensureCurrent(fleet);
@@ -52,7 +57,7 @@ export async function linked(versions: string, name: string): Promise<KeptVersio
   return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as KeptVersion) : null;
 }
 
-/** Moves a link in one durable step. One that is in place needs no room on the disk. */
+/** Moves a link in one durable step. A link that is already correct needs no disk space. */
 export async function point(versions: string, link: VersionLink, to: KeptVersion | null): Promise<void> {
   const [path, draft] = [join(versions, link), join(versions, `.${link}-${process.pid}`)];
   await rm(to === null ? path : draft, { force: true });
@@ -65,7 +70,7 @@ export async function point(versions: string, link: VersionLink, to: KeptVersion
 export const keepOwn = (versions: string): Promise<KeptVersion> =>
   keep(versions, { ...ownInstallation(), storeFormat: STORE_FORMAT }, [process.execPath, ...process.execArgv]);
 
-/** Puts a version beside the others, whole or not at all. `node` runs one that brings none. */
+/** Stores a version next to the others, atomically. `node` runs a version that has no Node of its own. */
 export async function keep(versions: string, version: KeptVersion, node: readonly string[]): Promise<KeptVersion> {
   const known = await linked(versions, version.build);
   if (known !== null) return known;
@@ -97,7 +102,7 @@ export async function keep(versions: string, version: KeptVersion, node: readonl
   return kept;
 }
 
-/** Makes the directory of the versions, and those above it with the modes that the daemon would give them. */
+/** Creates the versions directory, and its parents with the modes that the daemon would give them. */
 export async function makeVersions(versions: string): Promise<void> {
   const releases = dirname(dirname(versions));
   await mkdir(dirname(releases), { recursive: true, mode: 0o755 });
@@ -105,7 +110,7 @@ export async function makeVersions(versions: string): Promise<void> {
   for (const directory of [dirname(versions), versions]) await makeOpen(directory);
 }
 
-/** Whatever the umask is, every user may read and only we may write. */
+/** Creates a directory that every user may read and only the owner may write, regardless of the umask. */
 async function makeOpen(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await chmod(directory, 0o755);

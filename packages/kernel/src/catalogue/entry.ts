@@ -10,7 +10,7 @@ export interface CatalogueEntry {
   readonly retry: 'retryable' | 'final';
 }
 
-/** Keeps the literal codes of a room's part of the catalogue. */
+/** Preserves the literal types of the codes in one section of the catalogue. */
 export const entries = <const T extends Readonly<Record<string, CatalogueEntry>>>(part: T): T => part;
 
 // The four pairs of `blame` and `retry`. An entry spreads one of them.

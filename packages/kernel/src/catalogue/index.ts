@@ -45,7 +45,7 @@ import { upgradeErrors } from './upgrade.ts';
 import { windowsErrors } from './windows.ts';
 import { workloadErrors } from './workload.ts';
 
-/** Each room's part of the catalogue. */
+/** The catalogue, grouped by area. */
 export const catalogueByRoom = {
   kernel: kernelErrors,
   release: releaseErrors,

@@ -7,7 +7,7 @@ import { nomadErrors } from './drivers/nomad.ts';
 import { proxiesErrors } from './drivers/proxies.ts';
 import { systemdErrors } from './drivers/systemd.ts';
 
-/** Of the drivers that a binding chooses in place of the built-in ones. */
+/** Errors of the drivers that a binding chooses in place of the built-in ones. */
 export const optionalDriversErrors = {
   ...containersErrors,
   ...firewallErrors,

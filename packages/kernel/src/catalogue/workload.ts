@@ -1,6 +1,9 @@
 import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
 
-/** What `@idunn/workload` says inside a managed program; its own copy is held to this one by a test there. */
+/**
+ * The errors that `@idunn/workload` raises inside a managed program. A test in that package checks its own copy against
+ * this one.
+ */
 export const workloadErrors = entries({
   'workload-not-managed': {
     reason: 'The program was not started by Idunn.',

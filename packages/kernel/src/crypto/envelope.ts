@@ -8,7 +8,7 @@ export interface Header {
   readonly schema: string;
   /** Key id of the (first) signer. */
   readonly issuer: string;
-  /** The fleet and machine that the message is meant for; it is worth nothing elsewhere (I5). */
+  /** The fleet and machine that the message is for. It is invalid anywhere else (I5). */
   readonly audience: { readonly fleet: string; readonly machine: string };
   /** What it is about: a target, an incarnation key, an activation id. */
   readonly subject: string;
@@ -62,8 +62,8 @@ export function signEnvelope(
 }
 
 /**
- * True when `key` made one of the envelope's signatures. The key id in the envelope says which is tried first, and
- * proves nothing: every one is tried before the answer is no.
+ * Whether `key` made one of the envelope's signatures. The key id in the envelope proves nothing and only sets the
+ * order: every signature is tried before returning false.
  */
 export function signedBy(
   envelope: Envelope,

@@ -24,8 +24,8 @@ import {
 } from './keys.ts';
 
 /**
- * A key on disk is two files: the private part, one line of base64 in a 0600 file, and beside it the public record,
- * which is written last: a key is whole when its record is there.
+ * A key on disk is two files. The private part is one line of base64 in a 0600 file. The public record is next to it
+ * and is written last, so the key is complete once the record exists.
  */
 export interface KeyFile {
   readonly record: KeyRecord;
@@ -34,16 +34,16 @@ export interface KeyFile {
 
 /** Largest public record that is read. */
 const MAX_RECORD_BYTES = 4096;
-/** A private part has less, also where it was saved as UTF-16. */
+/** A private key file is smaller than this, even if saved as UTF-16. */
 const MAX_SEED_BYTES = 128;
 
 /** The file of a key's public record: beside the private file, with `.json` after its name. */
 export const keyRecordPath = (file: string): string => `${file}.json`;
 
 /**
- * Makes a key: both files complete or not there, neither ever replaced. A creation that was interrupted between the two
- * is finished with the seed that is there. Refused as `key-exists` when the key is whole, `key-readable-by-others` or
- * `key-malformed` when what is there is not ours to finish.
+ * Creates a key. Each file is written atomically and never replaced. If an earlier creation was interrupted between the
+ * two files, it is completed with the existing seed. Refused as `key-exists` if the key is complete, or as
+ * `key-readable-by-others` or `key-malformed` if the existing seed is unusable.
  */
 export async function createKeyFile(
   file: string,
@@ -70,9 +70,9 @@ export async function createKeyFile(
 }
 
 /**
- * Loads a key for signing now; `wallMs` is left out for what is the machine's own. Refused as `key-missing`,
- * `key-readable-by-others` (group or other bits, or another owner), `key-malformed`, `key-wrong-purpose`,
- * `key-not-yet-valid`, `key-expired` or `key-retired`.
+ * Loads a key to sign with now. Omit `wallMs` for the machine's internal messages, to skip the validity period. Refused
+ * as `key-missing`, `key-readable-by-others` (group or other bits, or another owner), `key-malformed`,
+ * `key-wrong-purpose`, `key-not-yet-valid`, `key-expired` or `key-retired`.
  */
 export async function loadKeyFile(
   file: string,
@@ -91,8 +91,8 @@ export async function loadKeyFile(
 }
 
 /**
- * Writes a private part alone, as an activation directory carries it. Refused as `key-exists`; throws `TypeError` for
- * what is no seed.
+ * Writes only the private part, as in an activation directory. Refused as `key-exists`. Throws `TypeError` for an
+ * invalid seed.
  */
 export async function writeSeedFile(file: string, seedBase64: string): Promise<Outcome<SigningKey>> {
   const signingKey = signingKeyFromSeed(seedBase64);
@@ -173,7 +173,7 @@ async function openUnlessAbsent(file: string) {
   }
 }
 
-/** Writes a file that was not there, whole or not at all, and makes it durable: a link from a finished neighbour. */
+/** Creates a new file atomically and durably, by hard-linking a finished temporary file in the same directory. */
 export async function writeNewFile(file: string, text: string, mode: number): Promise<'written' | 'exists'> {
   const draft = join(dirname(file), `.${basename(file)}.${randomBytes(8).toString('hex')}.draft`);
   const handle = await open(draft, 'wx', mode);

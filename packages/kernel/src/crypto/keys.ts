@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type Outcome, ok, refusal, refused } from '../refusal.ts';
 import { keyIdOf, publicKeyFromBase64, publicKeyToBase64, type SigningKey } from './envelope.ts';
 
-/** What a key may sign. A key that signs one kind of statement is worth nothing for another (I5). */
+/** What a key may sign. A key for one kind of statement is invalid for any other (I5). */
 export const KEY_PURPOSES = [
   'authority',
   'observer',
@@ -41,7 +41,7 @@ export const keyRecordSchema = z
   });
 export type KeyRecord = Readonly<z.infer<typeof keyRecordSchema>>;
 
-/** A public key under its id. */
+/** A public key with its id. */
 export interface VerificationKey {
   readonly keyId: string;
   readonly publicKey: KeyObject;
@@ -71,7 +71,7 @@ export const verificationKey = (publicKeyBase64: string): VerificationKey => ({
 
 const derived = new WeakMap<SigningKey, VerificationKey>();
 
-/** What verifies a signing key's own signatures. Derived once for each key: it is asked for with every activation. */
+/** Returns the verification key of a signing key. Cached for each key, because every activation needs it. */
 export function verificationKeyOf(key: SigningKey): VerificationKey {
   const known = derived.get(key) ?? verificationKey(publicKeyOf(key.privateKey));
   derived.set(key, known);
@@ -79,8 +79,8 @@ export function verificationKeyOf(key: SigningKey): VerificationKey {
 }
 
 /**
- * What a key is wanted for: a statement made now, one of which it is known when it was made, or what the machine that
- * holds it says to itself, which no wall clock may forbid: one that is wrong would keep a service down (I9).
+ * What a key is needed for: a statement made now, one made at a known past time, or a machine's message to itself. The
+ * last ignores the wall clock, because a wrong clock would keep a service down (I9).
  */
 export type KeyUse =
   | { readonly kind: 'now'; readonly wallMs: number }
@@ -88,9 +88,9 @@ export type KeyUse =
   | { readonly kind: 'history'; readonly madeAtMs: number };
 
 /**
- * The verification key of a record, if it may be used so: its purpose fits, and a moment lies within its span.
- * A retired key verifies only what was made before it retired. Times are wall clock, in milliseconds: a span of
- * validity is written by people, for people.
+ * Returns a record's verification key if the purpose matches and the time is within the validity period. A retired key
+ * verifies only statements made before its retirement. Times are wall-clock milliseconds, because people write and read
+ * validity periods.
  */
 export function usableKey(record: KeyRecord, purpose: KeyPurpose, use: KeyUse): Outcome<VerificationKey> {
   if (record.purpose !== purpose) {

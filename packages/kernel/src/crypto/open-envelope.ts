@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '../refusal.ts';
 import { type Envelope, type Header, PAYLOAD_TYPE, signedBy } from './envelope.ts';
 import type { VerificationKey } from './keys.ts';
 
-/** Longest payload that is looked at; the longest line of the workload protocol carries no more. */
+/** The largest accepted payload. The longest line of the workload protocol holds no more. */
 export const MAX_PAYLOAD_BYTES = 262_144;
 const MAX_SIGNATURES = 8;
 const MAX_NAME_LENGTH = 1024;
@@ -24,7 +24,7 @@ export const headerSchema = z.strictObject({
   sequence: z.int().nonnegative(),
 });
 
-/** The form of an envelope; nothing in it is believed before it is opened. */
+/** The shape of an envelope. Its content is untrusted until it is opened. */
 export const envelopeSchema = envelopeUpTo(MAX_PAYLOAD_BYTES);
 
 function envelopeUpTo(limitBytes: number) {
@@ -44,7 +44,7 @@ export interface Shape<T> {
   safeParse(value: unknown): { success: true; data: T } | { success: false; error: { message: string } };
 }
 
-/** A payload that was signed by all who had to, for us, about what was asked. */
+/** A payload with all required signatures, the right audience and the requested subject. */
 export interface OpenedEnvelope<T> {
   readonly payload: T;
   /** Over the exact payload bytes. */
@@ -68,11 +68,11 @@ export function verifyEnvelope(want: {
   /** All of these must have signed; at least one. */
   readonly keys: readonly VerificationKey[];
   readonly payloadType: string;
-  /** Longest payload in bytes, where the caller knows how long it should be; `MAX_PAYLOAD_BYTES` otherwise. */
+  /** The payload limit in bytes, if the caller knows the expected size. Defaults to `MAX_PAYLOAD_BYTES`. */
   readonly limitBytes?: number;
 }): Outcome<VerifiedPayload> {
   const { limitBytes = MAX_PAYLOAD_BYTES } = want;
-  // An empty list would be satisfied by anything: a fault of the caller, not of the envelope.
+  // Any envelope would satisfy an empty list. That is a bug in the caller, not a bad envelope.
   if (want.keys.length === 0) throw new TypeError('an envelope is verified against at least one key');
   const parsed = parseEnvelope(want.envelope, limitBytes);
   if (!parsed.ok) return parsed;
@@ -154,16 +154,18 @@ function parseEnvelope(untrusted: unknown, limitBytes: number): Outcome<Envelope
   return texts.every(isStrictBase64) ? ok(parsed.data) : malformed('it is not in strict base64');
 }
 
-/** One spelling for each run of bytes: otherwise two different envelopes would be the same message. */
+/** Requires the canonical encoding. Otherwise two different envelopes could be the same message. */
 const isStrictBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString('base64') === text;
 
-/** The payload, if its bytes are their own RFC 8785 form: no member twice, no second spelling. */
+/**
+ * Returns the payload if its bytes are in RFC 8785 form, which excludes duplicate members and alternative encodings.
+ */
 function parseCanonical(bytes: Buffer): Json | undefined {
   try {
     const payload = JSON.parse(bytes.toString('utf8')) as Json;
     return Buffer.from(canonicalJson(payload)).equals(bytes) ? payload : undefined;
   } catch {
-    // No JSON, or nested more deeply than the stack allows.
+    // Not JSON, or nested more deeply than the stack allows.
     return undefined;
   }
 }

@@ -6,25 +6,26 @@ import type { VerificationKey } from './keys.ts';
 import { headerSchema, type OpenedEnvelope, openEnvelope } from './open-envelope.ts';
 
 export const RELEASE_AUTHORIZATION = 'idunn.release-authorization/v1';
-/** A release is authorized for a whole fleet; no machine is called so. */
+/** A release is authorized for a whole fleet. No real machine has this name. */
 export const EVERY_MACHINE = '*';
 
 /**
- * The word of an authorizer: this commit may be deployed as this target of this fleet. The header's audience is the
- * fleet on every machine, its subject the target; its sequence rises with each word of one key about one target (I5).
+ * An authorizer's statement that this commit may be deployed as this target of this fleet. The header's audience is the
+ * fleet on every machine, and its subject is the target. The sequence rises with each statement by one key about one
+ * target (I5).
  */
 export const releaseAuthorizationSchema = z
   .strictObject({
     header: headerSchema,
     /** The full git object id of the commit. */
     commit: z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/),
-    /** The build that sealing it has to come to; `null`: whichever comes out. */
+    /** The build that sealing the commit must produce. `null` accepts any build. */
     build: z
       .string()
       .regex(DIGEST_PATTERN)
       .transform((text) => text as Digest)
       .nullable(),
-    /** ISO 8601, UTC: from when and until when it may be planned by. */
+    /** ISO 8601, UTC: the period in which planning may use this authorization. */
     notBefore: z.iso.datetime(),
     notAfter: z.iso.datetime(),
   })
@@ -33,7 +34,7 @@ export const releaseAuthorizationSchema = z
   });
 export type ReleaseAuthorization = Readonly<z.infer<typeof releaseAuthorizationSchema>>;
 
-/** Signs one with a key of the purpose `release-authorization`. Times are wall clock, in milliseconds. */
+/** Signs an authorization with a key whose purpose is `release-authorization`. Times are wall-clock milliseconds. */
 export function signReleaseAuthorization(
   words: {
     readonly fleet: string;
@@ -66,9 +67,8 @@ export function signReleaseAuthorization(
 }
 
 /**
- * Opens an authorization from an untrusted source by whichever of the keys signed it. Refused as
- * `authorization-key-unknown` when none did, else as `openEnvelope` refuses. Its span and its sequence are the caller's
- * to judge.
+ * Opens an untrusted authorization with whichever key signed it. Refused as `authorization-key-unknown` if none did,
+ * and otherwise like `openEnvelope`. The caller must check the validity period and the sequence.
  */
 export function openReleaseAuthorization(want: {
   readonly envelope: unknown;
@@ -93,7 +93,7 @@ export function openReleaseAuthorization(want: {
   );
 }
 
-/** Whether an authorization may be planned by at this moment of the wall clock, in milliseconds. */
+/** Checks that an authorization is valid for planning at this wall-clock time, in milliseconds. */
 export function authorizationSpan(
   { notBefore, notAfter, header }: ReleaseAuthorization,
   wallMs: number,

@@ -11,7 +11,9 @@ export interface ImageName {
 const REGISTRY = /^((?:localhost|[\w-]+(?:\.[\w-]+)+)(?::\d+)?|[\w-]+:\d+)\//;
 const REST = /^([a-z0-9][a-z0-9._-]*(?:\/[a-z0-9][a-z0-9._-]*)*)(?::(\w[\w.-]{0,127}))?(@sha256:[0-9a-f]{64})?$/;
 
-/** As Docker reads a name: a short one is of Docker Hub. `null` for an image's id, and for what is no name. */
+/**
+ * Parses a name as Docker does: a short name refers to Docker Hub. Returns `null` for an image id or an invalid name.
+ */
 export function imageName(written: string): ImageName | null {
   const [prefix = '', host = 'docker.io'] = REGISTRY.exec(written) ?? [];
   const [, path, tag = 'latest', digest] = REST.exec(written.slice(prefix.length)) ?? [];

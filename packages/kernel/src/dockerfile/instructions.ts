@@ -2,14 +2,14 @@
 
 export interface Heredoc {
   readonly name: string;
-  /** With its last line end. */
+  /** Includes the final newline. */
   readonly body: string;
-  /** Its name has no quotes, so variables in it are replaced. */
+  /** Whether the delimiter is unquoted, so that variables in the body are expanded. */
   readonly expands: boolean;
 }
 
 export interface Instruction {
-  /** Where it begins, from 1. */
+  /** The instruction's first line, counted from 1. */
   readonly line: number;
   /** In upper case. */
   readonly keyword: string;
@@ -51,7 +51,7 @@ const KEYWORDS = new Set([
   'WORKDIR',
 ]);
 const DIRECTIVE = /^#\s*(syntax|escape|check)\s*=\s*(.*?)\s*$/i;
-/** Quoted text and arithmetic are matched first, so that a `<<` in them is passed over. */
+/** Quoted text and arithmetic are matched first, so that a `<<` in them is skipped. */
 const HEREDOC = /"(?:[^"\\]|\\.)*"|'[^']*'|\$\(\(.*?\)\)|(?<=^|\s)\d*<<(-?)\s*(["']?)([\w.-]+)\2(?=\s|$)/g;
 const isSkipped = (line: string): boolean => /^\s*(?:#|$)/.test(line);
 

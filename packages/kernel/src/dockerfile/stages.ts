@@ -9,26 +9,26 @@ export type FromSource =
   | { readonly kind: 'image'; readonly image: ImageName; readonly line: number };
 
 export interface BuildStage {
-  /** In lower case; its number if it has none. */
+  /** In lower case. An unnamed stage uses its index. */
   readonly name: string;
   readonly from: Instruction;
   readonly base: FromSource;
   readonly instructions: readonly Instruction[];
-  /** What its instructions name by `from`, by the text as it is written. */
+  /** The sources that the stage's instructions name with `from`, keyed by the text as written. */
   readonly sources: ReadonlyMap<string, FromSource>;
 }
 
 export interface Dockerfile extends Omit<ParsedDockerfile, 'instructions'> {
-  /** The arguments before the first `FROM`, and those that tell the platform. */
+  /** The arguments before the first `FROM`, and the predefined platform arguments. */
   readonly globals: Variables;
   readonly preamble: readonly Instruction[];
-  /** The stages that the wanted one needs, each after those that it needs itself. */
+  /** The stages that the wanted stage needs, in dependency order. */
   readonly stages: readonly BuildStage[];
   readonly wanted: BuildStage;
 }
 
 export interface DockerfileChoices {
-  /** Left out: the last one. */
+  /** Defaults to the last stage. */
   readonly stage?: string | undefined;
   readonly args: Variables;
   /** As Node's `process.arch`. */

@@ -46,7 +46,7 @@ export function boundedLog(path: string, { maxBytes, linesPerSecond }: LogBounds
         put({ at: new Date(now).toISOString(), event, ...facts, ...(suppressed === 0 ? {} : { suppressed }) });
         suppressed = 0;
       } catch {
-        // A log that cannot be written stops nothing.
+        // Ignore a failure to write the log.
       }
     },
   };

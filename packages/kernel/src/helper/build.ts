@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { type Digest, digestJson } from '../digest.ts';
 
 /**
- * Names the installed bytes of the packages whose front doors have these URLs, without reading them: another name means
- * that they were replaced. A package that was bundled into its users has no files of its own.
+ * Fingerprints the installed files of the packages with these entry-point URLs, without reading the files. A different
+ * fingerprint means that they were replaced. A package that was bundled into its dependents has no files of its own.
  */
 export const installedBuild = (doors: readonly string[]): Digest =>
   digestJson([

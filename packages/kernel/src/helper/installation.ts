@@ -3,12 +3,12 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digestJson } from '../digest.ts';
 
-/** One Idunn on a disk. */
+/** One installation of Idunn on disk. */
 export interface IdunnInstallation {
   readonly version: string;
   /** Twelve hexadecimal digits, which tell two builds of one version apart. */
   readonly build: string;
-  /** A `package` holds all that it runs, Node included. A `bundle` and a `clone` run only where they are. */
+  /** A `package` contains everything it runs, including Node. A `bundle` and a `clone` run only in place. */
   readonly kind: 'package' | 'bundle' | 'clone';
   readonly root: string;
 }
@@ -20,7 +20,7 @@ export function ownInstallation(): IdunnInstallation {
   return own;
 }
 
-/** The installation that holds a module of Idunn; `null` if there is none, or none any more. */
+/** Returns the installation that contains a module of Idunn, or `null` if there is none or it was removed. */
 export function installationOf(module: string): IdunnInstallation | null {
   const [, bundle] = /^(.*)\/node_modules\/@idunn\/[^/]+\/dist\//.exec(module) ?? [];
   const [, clone] = /^(.*)\/packages\/[^/]+\/(?:dist|src|bin)\//.exec(module) ?? [];
@@ -40,7 +40,7 @@ function bundleIn(directory: string): IdunnInstallation | null {
     : { version, build: short([directory, build]), kind: 'bundle', root: directory };
 }
 
-/** The compiler writes a package's build information whenever it changes the package. */
+/** Identifies the build by each package's `.tsbuildinfo`, which the compiler rewrites whenever the package changes. */
 function cloneIn(root: string): IdunnInstallation | null {
   const manifest = join(root, 'packages/daemon/package.json');
   if (!existsSync(manifest)) return null;

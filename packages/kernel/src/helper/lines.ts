@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 
-/** The longest line of a control connection, and what may wait for a peer that does not read. */
+/** The limit on a line of a control connection, and on the data buffered for a peer that does not read. */
 const LINE_LIMIT_BYTES = 1_048_576;
 
-/** Calls `take` with each line of JSON; a line that is none, or too long, ends the connection. */
+/** Calls `take` with each line of JSON. An invalid or overlong line closes the connection. */
 export function readLines(socket: Socket, take: (message: unknown) => void): void {
   let rest = '';
   socket.setEncoding('utf8');

@@ -6,28 +6,26 @@ import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timer
 
 /** A program of Idunn that runs beside the daemon and outlives it. */
 export interface HelperLaunch {
-  /** For people: `router`. */
+  /** The name shown to users, such as `router`. */
   readonly name: string;
-  /** Program and options. It says one line on descriptor 3: `{"ready":…}` or `{"refused":…}`. */
+  /** The program and its options. The program writes one line to descriptor 3: `{"ready":…}` or `{"refused":…}`. */
   readonly argv: readonly [string, ...string[]];
   /** Its whole environment; by default empty. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Files that it makes; their directories are made for it. */
+  /** Files that the program creates. Their directories are created before it starts. */
   readonly files: readonly string[];
   readonly logFile: string;
   readonly failed: Code;
-  /** Told its process id at once. */
+  /** Called with the helper's pid right after the spawn. */
   readonly onSpawn?: ((pid: number) => void) | undefined;
-  /** Given the child, which has a channel to its starter then, while it comes up. */
+  /** If set, the child gets an IPC channel to its parent, and this is called with the child while it starts. */
   readonly speak?: (child: ChildProcess) => void;
 }
 
 const START_MS = 15_000;
 const STDERR_TAIL_CHARACTERS = 2_000;
 
-/**
- * Starts a helper as a session of its own, which outlives its starter, and answers once it serves.
- */
+/** Starts a helper in its own session, so that it outlives its parent. Resolves once the helper is serving. */
 export async function startHelper(launch: HelperLaunch, timers: Timers): Promise<Outcome<'serving'>> {
   const stderrFile = `${launch.logFile}.stderr`;
   let child: ChildProcess;
@@ -64,7 +62,7 @@ type FirstLine =
   | { readonly kind: 'ended'; readonly because: string }
   | { readonly kind: 'late' };
 
-/** What the helper says on its ready pipe, or the pipe's end. */
+/** Waits for the first line on the helper's ready pipe, or for the pipe to close. */
 function firstLine(child: ChildProcess, timers: Timers): Promise<FirstLine> {
   return new Promise((resolve) => {
     const pipe = child.stdio[3] as Readable;

@@ -4,11 +4,11 @@ import { ON_WINDOWS } from '../system/platform.ts';
 import { type FileRight, otherWhoMay, privateDescriptor, sidAt } from './descriptor.ts';
 import { windowsCalls } from './win32.ts';
 
-/** The first place on a path at which another user decides what it leads to. */
+/** The first component of a path at which another user could redirect it. */
 export interface Untrusted {
-  /** Names the place, without a full stop. */
+  /** Names the component, without a final period. */
   readonly because: string;
-  /** What mends it: `run COMMAND`, or a move. */
+  /** The remedy: `run COMMAND`, or advice to move the path. */
   readonly mend: string;
 }
 
@@ -31,7 +31,10 @@ export function ownSid(): string {
   return sidAt(user, TOKEN.sidAt);
 }
 
-/** On Windows, closes a file, or a directory and what is made in it later, to all but this user and administrators. */
+/**
+ * On Windows, restricts a path to this user and administrators. For a directory, this includes files created in it
+ * later.
+ */
 export function makePrivate(path: string): void {
   if (
     ON_WINDOWS &&
@@ -41,7 +44,9 @@ export function makePrivate(path: string): void {
   }
 }
 
-/** Whether the access list of a file on Windows gives another user a right. One that cannot be read does (I10). */
+/**
+ * Checks whether a file's Windows access list gives another user a right. An unreadable list counts as giving it (I10).
+ */
 export function sharedWith(path: string, right: FileRight = 'read'): Untrusted | null {
   const [descriptor, own] = [Buffer.alloc(DESCRIPTOR_LIMIT_BYTES), ownSid()];
   const name = toNamespacedPath(path);
@@ -50,12 +55,15 @@ export function sharedWith(path: string, right: FileRight = 'read'): Untrusted |
   if (other === null) return null;
   const inherited = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? '(OI)(CI)' : '';
   const close = `run icacls "${path}" /reset, then icacls "${path}" /inheritance:r /grant "*${own}:${inherited}F"`;
-  // Every user may change a directory that was made at the top of a drive.
+  // Every user may change a directory that was created in the root of a drive.
   const mend = right === 'replace' ? `move it out of ${path} or, if no other user needs that, ${close}` : close;
   return { because: `${path} can be ${VERBS[right]} by ${other}`, mend };
 }
 
-/** What `PathTrust` asks on Windows: nobody else changes the end of the path, or replaces a directory above it. */
+/**
+ * The Windows check for `PathTrust`: no other user may change the path's last component or replace a directory above
+ * it.
+ */
 export function untrustedByLists(path: string): Untrusted | null {
   const isThere = existsSync(path);
   const above = [...new Set([path, isThere ? realpathSync.native(path) : path].flatMap(directoriesAbove))];
@@ -63,6 +71,6 @@ export function untrustedByLists(path: string): Untrusted | null {
   return onTheWay.find((found) => found !== null) ?? (isThere ? sharedWith(path, 'write') : null);
 }
 
-/** Without the top of the drive, which nobody can rename. */
+/** Excludes the root of the drive, which cannot be renamed. */
 const directoriesAbove = (path: string): readonly string[] =>
   dirname(dirname(path)) === dirname(path) ? [] : [...directoriesAbove(dirname(path)), dirname(path)];

@@ -1,4 +1,7 @@
-/** Rights of an access mask (winnt.h). Whoever may change the list or the owner, or has GENERIC_ALL, may do all. */
+/**
+ * Bits of an access mask (winnt.h). The right to change the list or the owner, or GENERIC_ALL, implies every other
+ * right.
+ */
 const TAKES_OVER = 0x4_0000 | 0x8_0000 | 0x1000_0000;
 /** DELETE and FILE_DELETE_CHILD. */
 const REPLACES = 0x1_0000 | 0x40 | TAKES_OVER;
@@ -9,7 +12,10 @@ const RIGHTS = {
 } as const;
 export type FileRight = keyof typeof RIGHTS;
 
-/** SYSTEM, Administrators and TrustedInstaller are what root is on Linux. OWNER RIGHTS is judged with the owner. */
+/**
+ * SYSTEM, Administrators and TrustedInstaller are the equivalent of root. OWNER RIGHTS is covered by the check of the
+ * owner.
+ */
 const TRUSTED = [
   'S-1-5-18',
   'S-1-5-32-544',
@@ -22,19 +28,19 @@ const NAMES: Readonly<Record<string, string>> = {
   'S-1-5-11': 'Authenticated Users',
   'S-1-5-32-545': 'Users',
 };
-/** ACCESS_ALLOWED_ACE, and the same under a condition. */
+/** ACCESS_ALLOWED_ACE and its conditional variant. */
 const ALLOWING = [0, 9];
 const INHERIT_ONLY = 0x8;
 
-/** A SID in its binary form (MS-DTYP 2.4.2.2), as text. */
+/** Converts a binary SID (MS-DTYP 2.4.2.2) to text. */
 export function sidAt(bytes: Buffer, at: number): string {
   const parts = Array.from({ length: bytes.readUInt8(at + 1) }, (_, index) => bytes.readUInt32LE(at + 8 + 4 * index));
   return ['S-1', bytes.readUIntBE(at + 2, 6), ...parts].join('-');
 }
 
 /**
- * Somebody beside `own` and the administrators whom a self-relative security descriptor (MS-DTYP 2.4.6) gives a right;
- * `null` when there is nobody. Denials are not counted, so it errs towards naming somebody.
+ * Returns a user other than `own` and the administrators who has a right under a self-relative security descriptor
+ * (MS-DTYP 2.4.6), or `null`. It ignores deny entries, so it may report a false positive.
  */
 export function otherWhoMay(descriptor: Buffer, right: FileRight, own: string): string | null {
   const [owner, list] = [descriptor.readUInt32LE(4), descriptor.readUInt32LE(16)];
@@ -51,7 +57,7 @@ export function otherWhoMay(descriptor: Buffer, right: FileRight, own: string): 
 
 /** FILE_ALL_ACCESS, and the flags by which files and directories inherit an entry. */
 const [ALL, INHERITED] = [0x1f_01ff, 0x3];
-/** Self-relative, with a list that inherits nothing from above. */
+/** Self-relative, with a list that inherits nothing from the parent directory. */
 const CONTROL = 0x8000 | 0x1000 | 0x4;
 const [HEADER_BYTES, REVISION] = [20, 2];
 

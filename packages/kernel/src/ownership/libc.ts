@@ -27,16 +27,16 @@ interface Libc {
 let loaded: Libc | null | undefined;
 
 /**
- * The calls that Node has no function for; `null` in a runtime without `node:ffi`. `ptsname_r` fails with a positive
- * number, the others with -1.
+ * The libc calls that Node does not expose, or `null` in a runtime without `node:ffi`. `ptsname_r` fails with a
+ * positive number, the others with -1.
  */
 export function libc(): Libc | null {
   if (loaded !== undefined) return loaded;
-  // That the module is experimental is our choice, and no news for who reads the output.
+  // Suppress the warning that the module is experimental: users cannot act on it.
   const warn = process.emitWarning.bind(process);
   process.emitWarning = () => undefined;
   try {
-    // Its types say that it is always there.
+    // Node's types wrongly declare that the module always exists.
     const ffi = process.getBuiltinModule('node:ffi') as typeof Ffi | undefined;
     loaded = ffi?.dlopen(null, CALLS).functions ?? null;
     return loaded;

@@ -10,20 +10,20 @@ import { windowsListener } from './windows-process.ts';
 export interface HeldSocket {
   /** `/proc/PID/fd/N`. */
   readonly descriptor: string;
-  /** What that link reads for as long as the socket is held. */
+  /** The link's target for as long as the process holds the socket. */
   readonly socket: string;
 }
 
-/** Who takes the connections to a program's port. */
+/** Which process accepts connections on a program's port. */
 export type Listener =
   /** `held` is `null` where the kernel hides the program's descriptors, and only the socket's user is known. */
   | { readonly kind: 'own'; readonly held: HeldSocket | null }
-  /** Somebody whom this program did not start; `who` in words. */
+  /** A process that this program did not start. `who` describes it. */
   | { readonly kind: 'other'; readonly who: string }
-  /** /proc shows nobody. */
+  /** /proc shows no listener. */
   | { readonly kind: 'unknown' };
 
-/** The program that is to listen: its first process, and the activation that all its processes carry. */
+/** The program that should listen: its first process, and the activation id that all its processes carry. */
 export interface ExpectedListener {
   readonly pid: number;
   readonly activation: string;
@@ -38,19 +38,22 @@ interface ListeningSocket {
   readonly uid: number;
 }
 
-/** Addresses that take a connection to 127.0.0.1, in the kernel's order: itself, then any; IPv4 before IPv6. */
+/**
+ * Addresses that accept a connection to 127.0.0.1, in the kernel's order: the exact address before the wildcard, then
+ * IPv4 before IPv6.
+ */
 const TAKES_LOOPBACK = [/^0100007F$/, /^0{16}FFFF00000100007F$/, /^0{8}$/, /^0{16}(?:FFFF|0000)0{12}$/];
-/** A row whose fourth field says so is a socket that listens. */
+/** The state in a row's fourth field that marks a listening socket. */
 const LISTENS = '0A';
-/** Processes that lie between a program's first and the one that listens. */
+/** The limit on processes between a program's first process and the one that listens. */
 const ANCESTORS_LIMIT = 64;
-/** Descriptors that are looked at in one turn of the event loop. */
+/** How many descriptors are checked in one turn of the event loop. */
 const DESCRIPTORS_PER_TURN = 64;
 
 /**
- * Whether the socket that listens on a port of 127.0.0.1 is the program's own: a port that was free when it was picked
- * may be somebody else's by now (I5, I7). Own is what its first process or a descendant holds, or a process of its user
- * that carries its activation or is in its control group.
+ * Checks that the socket listening on a port of 127.0.0.1 belongs to the program. Another process may have taken the
+ * port since it was picked (I5, I7). The socket counts as the program's if its first process or a descendant holds it.
+ * So does a socket of a process of the same user that carries its activation id or is in its control group.
  */
 export async function listenerOf(program: ExpectedListener, port: number): Promise<Listener> {
   if (ON_WINDOWS) return windowsListener(program, port);
@@ -85,7 +88,7 @@ export const listeningOn = async (port: number): Promise<readonly ListeningSocke
 
 const listening = sharedRead(async () => (await Promise.all(['tcp', 'tcp6'].map(listeningIn))).flat());
 
-/** The kernel lists the listeners first; the connections behind them may be a hundred thousand. */
+/** Stops at the first connection: the kernel lists listeners first, and 100,000 connections may follow. */
 async function listeningIn(table: string): Promise<readonly ListeningSocket[]> {
   await using file = await open(`/proc/net/${table}`).catch(() => null);
   const found: ListeningSocket[] = [];
@@ -99,14 +102,14 @@ async function listeningIn(table: string): Promise<readonly ListeningSocket[]> {
   return found;
 }
 
-/** One of these sockets that the process holds. */
+/** Returns one of these sockets that the process holds, or `null`. */
 export async function socketAmong(
   pid: number,
   sockets: readonly { readonly socket: string }[],
 ): Promise<HeldSocket | null> {
   if (sockets.length === 0) return null;
   const numbers = (await readdir(`/proc/${pid}/fd`).catch(() => [])).map(Number);
-  // A listener is opened before its connections.
+  // Check low descriptors first, because a listener is opened before its connections.
   for (const [at, number] of numbers.sort((one, other) => one - other).entries()) {
     if (at % DESCRIPTORS_PER_TURN === DESCRIPTORS_PER_TURN - 1) await setImmediate();
     const descriptor = `/proc/${pid}/fd/${number}`;
@@ -119,7 +122,7 @@ export async function socketAmong(
 /** Whether the process still holds that very socket. */
 export const isStillHeld = ({ descriptor, socket }: HeldSocket): boolean => linkOf(descriptor) === socket;
 
-/** The kernel answers from memory, so it is asked without a trip through the thread pool. Empty once it is closed. */
+/** Synchronous, because the kernel serves this from memory. Returns an empty string once the descriptor is closed. */
 function linkOf(descriptor: string): string {
   try {
     return readlinkSync(descriptor);
@@ -143,20 +146,23 @@ async function belongs(pid: number, program: ExpectedListener): Promise<boolean>
   return isGrouped && group === (await text(`/proc/${pid}/cgroup`));
 }
 
-/** A program that is not dumpable, or one of another user for a root without `CAP_SYS_PTRACE`. */
+/**
+ * Whether the kernel hides the process: it is not dumpable, or it belongs to another user and we are root without
+ * `CAP_SYS_PTRACE`.
+ */
 const isHidden = (pid: number): Promise<boolean> =>
   readlink(`/proc/${pid}/exe`).then(
     () => false,
     (error: NodeJS.ErrnoException) => error.code === 'EACCES',
   );
 
-/** `NaN`, which equals nobody, of a process that is gone. */
+/** Returns `NaN`, which equals no uid, if the process has exited. */
 const userOf = async (pid: number): Promise<number> =>
   Number(/^Uid:\s+(\d+)/m.exec(await text(`/proc/${pid}/status`))?.[1]);
 
 const parentOf = async (pid: number): Promise<number> => Number(statFields(await text(`/proc/${pid}/stat`))[1] ?? 0);
 
-/** A process and its descendants, as far as the kernel lists children: where a listener is found soonest. */
+/** A process and the descendants that the kernel lists. These are the most likely listeners. */
 async function familyOf(first: number): Promise<readonly number[]> {
   const family = new Set([first]);
   for (const pid of family) {
@@ -167,5 +173,5 @@ async function familyOf(first: number): Promise<readonly number[]> {
 
 const processes = async (): Promise<readonly number[]> => (await readdir('/proc')).map(Number).filter(Number.isInteger);
 
-/** Nothing of a process that is gone, or that is not for us to see. */
+/** Returns an empty string if the process has exited or we may not read it. */
 const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { libc } from './libc.ts';
 
-/** What the kernel recorded of the process at the other end when it connected, or began to listen. */
+/** The credentials that the kernel recorded when the peer connected or began to listen. */
 export interface PeerCredentials {
   readonly pid: number;
   readonly uid: number;
@@ -10,7 +10,7 @@ export interface PeerCredentials {
 /** `SOL_SOCKET` and `SO_PEERCRED` of Linux. */
 const [SOCKET_LEVEL, PEER_CREDENTIALS] = [1, 17];
 
-/** The process at the other end of a Unix socket; `null` where the runtime cannot ask. */
+/** The peer of a Unix socket, or `null` if the runtime cannot query it. */
 export function peerOf(socket: Socket): PeerCredentials | null {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
   if (handle?.fd === undefined || handle.fd < 0) return null;
@@ -19,6 +19,6 @@ export function peerOf(socket: Socket): PeerCredentials | null {
   const size = new Uint32Array([credentials.byteLength]);
   if (libc()?.getsockopt(handle.fd, SOCKET_LEVEL, PEER_CREDENTIALS, credentials, size) !== 0) return null;
   const [pid = 0, uid = 0] = credentials;
-  // Without a pid it is no such socket, or of a namespace that we do not see into.
+  // A pid of 0 means that this is not a Unix socket, or that the peer is in a namespace that we cannot see.
   return pid === 0 ? null : { pid, uid };
 }

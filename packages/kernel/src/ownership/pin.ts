@@ -4,20 +4,23 @@ import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { ON_WINDOWS } from '../system/platform.ts';
 
-/** `O_PATH` opens nothing: it waits for no fifo, and closing it keeps the POSIX locks that SQLite holds on the file. */
+/**
+ * `O_PATH` does not open the file itself. It never blocks on a fifo, and closing it keeps the POSIX locks that SQLite
+ * holds on the file.
+ */
 const FLAGS = 0o10_000_000 | constants.O_NOFOLLOW;
 
 interface Inode {
-  /** Leads to this very inode, whatever is renamed meanwhile. `${path}/NAME` is `openat`, which Node lacks. */
+  /** Always refers to this inode, even after a rename. `${path}/NAME` works like `openat`, which Node lacks. */
   readonly path: string;
-  /** Of a symbolic link: the link's own. */
+  /** For a symbolic link, the status of the link itself. */
   readonly status: Stats;
 }
 
 export type Pinned = Inode & AsyncDisposable;
 export type SyncPinned = Inode & Disposable;
 
-/** Holds what a name means now, without following a link at its end; `null` when nothing is there. */
+/** Pins the inode that a name refers to now, without following a final symlink. Returns `null` if it does not exist. */
 export async function pin(name: string | Buffer): Promise<Pinned | null> {
   if (ON_WINDOWS) return byName(name);
   const handle = await open(name, FLAGS).catch(absentAsNull);
@@ -34,7 +37,7 @@ export async function pin(name: string | Buffer): Promise<Pinned | null> {
   }
 }
 
-/** The same at once. */
+/** The synchronous version of `pin`. */
 export function pinSync(name: string | Buffer): SyncPinned | null {
   if (ON_WINDOWS) return byName(name);
   try {
@@ -49,7 +52,7 @@ export function pinSync(name: string | Buffer): SyncPinned | null {
   }
 }
 
-/** Windows has no path to a descriptor. Idunn and its programs are one user there, so no rights are at stake. */
+/** Windows has no path for a descriptor. Idunn and its programs run as one user there, so no privilege is at risk. */
 function byName(name: string | Buffer): (Pinned & SyncPinned) | null {
   const status = lstatSync(name, { throwIfNoEntry: false });
   if (status === undefined) return null;
@@ -62,15 +65,15 @@ function absentAsNull(error: unknown): null {
 }
 
 /**
- * Connects to a Unix socket in a program's directory, and only to one that the directory's owner made. A link there
- * would lead root to its own sockets. The socket fails as any other that cannot connect.
+ * Connects to a Unix socket in a program's directory, but only if the directory's owner created it. A symlink there
+ * could send root to root's own sockets. On rejection, the socket fails like any refused connection.
  */
 export function connectPinned(path: string, socket: Socket = new Socket()): Socket {
   try {
     using file = pinSync(path);
-    // A program that runs as root may give its socket to anybody.
+    // A program that runs as root may give its socket any owner.
     const isOwn = [0, file?.status.uid].includes(statSync(dirname(path)).uid);
-    // Node connects to a path within the call.
+    // Node connects to a path synchronously, so the pin is still open.
     if (file?.status.isSocket() === true && isOwn) return socket.connect(file.path);
     throw new Error(`${path} is ${file === null ? 'not there' : 'no socket of the program'}`);
   } catch (error) {
@@ -78,7 +81,10 @@ export function connectPinned(path: string, socket: Socket = new Socket()): Sock
   }
 }
 
-/** Lets a socket be connecting for a turn and then fail: Node's HTTP clients take no socket that has failed already. */
+/**
+ * Keeps a socket connecting for one turn, then fails it. Node's HTTP clients do not accept a socket that has already
+ * failed.
+ */
 export const failConnect = (socket: Socket, error: Error): Socket =>
   socket.connect({
     host: 'nowhere',

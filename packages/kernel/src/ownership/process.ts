@@ -2,7 +2,9 @@ import { readFileSync } from 'node:fs';
 import { ON_WINDOWS } from '../system/platform.ts';
 import { windowsLife } from './windows-process.ts';
 
-/** Whether exactly this process lives (F12); `unknown` when /proc cannot say, or it is a zombie. */
+/**
+ * Whether exactly this process is alive (F12). Returns `unknown` if /proc cannot be read or the process is a zombie.
+ */
 export function lives(pid: number, startTime: string): 'yes' | 'no' | 'unknown' {
   if (ON_WINDOWS) return ({ seen: 'yes', absent: 'no', unknown: 'unknown' } as const)[windowsLife(pid, startTime).kind];
   let line: string;
@@ -17,5 +19,7 @@ export function lives(pid: number, startTime: string): 'yes' | 'no' | 'unknown' 
   return fields[0] === 'Z' || fields[0] === 'X' ? 'unknown' : 'yes';
 }
 
-/** The fields of /proc/PID/stat from its third on; the command's name may hold anything, also a parenthesis. */
+/**
+ * The fields of /proc/PID/stat from the third on. The command name may contain any character, including a parenthesis.
+ */
 export const statFields = (line: string): readonly string[] => line.slice(line.lastIndexOf(')') + 2).split(' ');

@@ -1,6 +1,6 @@
 /**
- * Lets callers at the same time share one costly read of the machine, but never one that began before they asked: what
- * they get is always at least as new as their question.
+ * Lets concurrent callers share one expensive read. A caller never joins a read that began before its call, so its
+ * result is never stale.
  */
 export function sharedRead<T>(read: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | null = null;

@@ -15,9 +15,9 @@ export interface DatabaseSearch {
 
 interface Program {
   readonly pids: readonly number[];
-  /** When it started, as the time of a file. */
+  /** The program's start time, comparable with file timestamps. */
   readonly sinceMs: number;
-  /** Where its `/` is, if it has other mounts than the caller. */
+  /** The path of the program's `/`, if its mounts differ from the caller's. */
   readonly root?: string;
 }
 
@@ -26,12 +26,12 @@ const FOUND_LIMIT = 5;
 /** SQLite writes its header only with the first table. */
 const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
 
-/** Files come and go while the program runs, and some are not ours to read. */
+/** Ignores errors: files come and go while the program runs, and we may not read some of them. */
 const orNull = <T>(read: Promise<T>): Promise<T | null> => read.catch(() => null);
 
 /**
- * The SQLite files outside the stores that a program has made, or holds open for writing. Once `signal` is aborted it
- * answers those found so far.
+ * Finds SQLite files outside the stores that a program has created or has open for writing. If `signal` aborts, returns
+ * those found so far.
  */
 export async function strayDatabases(
   search: DatabaseSearch,
@@ -74,7 +74,7 @@ async function identityOf(path: string): Promise<string | null> {
   return stats && `${stats.dev}:${stats.ino}`;
 }
 
-/** The mode of a descriptor's link says how the file was opened. */
+/** The mode of a descriptor's link shows how the file was opened. */
 async function* openForWriting(pid: number): AsyncGenerator<string> {
   for (const descriptor of (await orNull(readdir(`/proc/${pid}/fd`))) ?? []) {
     const link = `/proc/${pid}/fd/${descriptor}`;

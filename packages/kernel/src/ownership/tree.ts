@@ -2,12 +2,15 @@ import { randomUUID } from 'node:crypto';
 import { chmod, chown, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { type Pinned, pin } from './pin.ts';
 
-/** Each directory above an entry holds a descriptor, so a deeper one is moved to the top first. */
+/** Each ancestor directory holds a descriptor open, so a deeper directory is first moved to the top. */
 const DEPTH_LIMIT = 256;
 
-/** Makes a directory ours alone: nobody else makes, renames or removes anything in it, by no descriptor either. */
+/**
+ * Makes a directory private to us. No other user can then create, rename or remove anything in it, even through an open
+ * descriptor.
+ */
 export async function takeDirectory({ path }: Pinned): Promise<void> {
-  // Owner first: from then on whoever had it cannot change its mode back.
+  // Change the owner first, so that the previous owner cannot change the mode back.
   await chown(path, process.geteuid?.() ?? 0, -1);
   await chmod(path, 0o700);
 }
@@ -16,7 +19,10 @@ export async function takeDirectory({ path }: Pinned): Promise<void> {
 export const entriesOf = async ({ path }: Pinned): Promise<readonly Buffer[]> =>
   (await readdir(path, 'buffer')).map((name) => Buffer.concat([Buffer.from(`${path}/`), name]));
 
-/** Removes a directory in which a program may have put anything, and may still: nothing outside it is touched. */
+/**
+ * Removes a directory that a program may have filled with anything and may still be changing. Never touches anything
+ * outside it.
+ */
 export async function removeTree(path: string): Promise<void> {
   await using top = await pin(path);
   if (top === null) return;

@@ -10,16 +10,17 @@ import { libc } from './libc.ts';
 export type { Untrusted };
 
 const [GROUP_WRITES, OTHERS_WRITE, STICKY] = [0o020, 0o002, 0o1000];
-/** As the kernel's own. */
+/** The same limit as the kernel's. */
 const LINK_LIMIT = 40;
 const GETENT = { timeout: 5_000, maxBuffer: 64 * 2 ** 20 };
-/** Ubuntu lets its log daemon's group write here, and puts that back at each boot. */
+/** Ubuntu lets its log daemon's group write here, and restores that at each boot. */
 const SYSTEM_LOGS = '/var/log';
 
 /**
- * Judges whether only one user and root decide what a path leads to: each directory and link on its way, and its end,
- * belongs to one of them and is writable by nobody else. A group without another member counts as the user. A sticky
- * directory such as /tmp may lie on the way. What it saw is remembered, so make one for each occasion.
+ * Checks that only one user and root control what a path resolves to. Every directory and link on the path, and its
+ * last component, must belong to one of them and be writable by nobody else. A group with no other member counts as the
+ * user. The path may pass through a sticky directory such as /tmp. Results are cached, so create a new instance for
+ * each use.
  */
 export class PathTrust {
   readonly #uid: number;
@@ -30,7 +31,10 @@ export class PathTrust {
     this.#uid = uid;
   }
 
-  /** `null`: trusted as far as it can be reached. Whoever opens it is told when it is missing or closed. */
+  /**
+   * Returns `null` if the reachable part of the path is trusted. A missing or inaccessible path fails later, when it is
+   * opened.
+   */
   check(path: string): Promise<Untrusted | null> {
     return this.#walk(path, 'own');
   }
@@ -44,7 +48,7 @@ export class PathTrust {
     return null;
   }
 
-  /** For a directory that is given to another user: nobody else, that user included, can put another in its place. */
+  /** For a directory that is given to another user: checks that no other user, including that one, can replace it. */
   checkWayTo(path: string): Promise<Untrusted | null> {
     return this.#walk(path, 'given');
   }
@@ -76,7 +80,7 @@ export class PathTrust {
     const status = await this.#statusOf(path);
     if (status === null) return null;
     const { uid, gid, mode } = status;
-    // What lies above may be somebody's home, which is theirs to keep.
+    // A parent directory may be another user's home, so do not advise changing its owner or mode.
     const untrusted = (what: string, command: string): Untrusted => ({
       because: `${path} ${what}`,
       mend:
@@ -84,7 +88,7 @@ export class PathTrust {
           ? `move it out of ${path}`
           : `run ${command} ${quotedPath(path)}`,
     });
-    // In a user namespace the machine's root has another number.
+    // In a user namespace, the machine's root has a different uid.
     if (uid !== this.#uid && uid !== 0 && uid !== (await this.#statusOf('/'))?.uid) {
       const [name = uid] = (await entries('passwd', String(uid)))?.[0] ?? [];
       return untrusted(`belongs to user ${name}`, `chown -h ${this.#uid === 0 ? 'root' : this.#uid}`);
@@ -105,15 +109,15 @@ export class PathTrust {
 
 const namesOf = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
 
-/** A path as one word of a command that a person pastes. */
+/** Quotes a path as one argument of a command for the user to paste. */
 export const quotedPath = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
-/** With an access list the group's bits are its mask, and stand for everybody whom it names. */
+/** With an ACL, the group bits are the mask and apply to everyone whom the ACL names. */
 const hasAcl = (path: string): boolean =>
   (libc()?.getxattr(path, 'system.posix_acl_access', Buffer.alloc(1), 0n) ?? 0n) > 0n;
 
-/** Somebody in the group who is neither the user nor root, in words; `null` when there is nobody. */
+/** Describes a member of the group other than the user and root. Returns `null` if there is none. */
 async function otherMember(gid: number, uid: number): Promise<string | null> {
   const [groups, users] = await Promise.all([entries('group', String(gid)), entries('passwd')]);
   if (groups === null || users === null) return `group ${gid}, whose members cannot be looked up`;
@@ -124,7 +128,7 @@ async function otherMember(gid: number, uid: number): Promise<string | null> {
   return other === undefined ? null : `${other}, who is in its group ${group}`;
 }
 
-/** `null` when the machine does not say. */
+/** Returns `null` if the lookup fails. */
 async function entries(...words: readonly string[]): Promise<readonly (readonly string[])[] | null> {
   try {
     const { stdout } = await promisify(execFile)('/usr/bin/getent', words, GETENT);

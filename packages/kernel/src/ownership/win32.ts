@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Idunn does not depend on it: the owner of a Windows machine installs it into the agent's folder. */
+/** Not a dependency of Idunn: the owner of a Windows machine installs it into the agent's folder. */
 export const KOFFI = 'koffi@3.3.6';
 
 interface Koffi {

@@ -30,7 +30,10 @@ export const hasExited = (process: number): boolean => kernel32().WaitForSingleO
 export const windowsError = (call: string): Error =>
   new Error(`${call} failed with Windows error ${kernel32().GetLastError()}`);
 
-/** A handle of exactly this process while it runs (F12). Windows reuses no pid until the caller has closed it. */
+/**
+ * Opens a handle to exactly this process, if it is running (F12). Windows does not reuse the pid until the caller
+ * closes the handle.
+ */
 export function openProcess(pid: number, startTime: string): Evidence<number> {
   const { OpenProcess, GetLastError, CloseHandle } = kernel32();
   const process = OpenProcess(ACCESS.process, 0, pid);
@@ -51,7 +54,7 @@ export function openJob(activation: string): Evidence<number> {
   return kernel32().GetLastError() === ERROR.fileNotFound ? absent : unknown(windowsError('OpenJobObject').message);
 }
 
-/** Answers a question about a handle that was just opened, and closes it. */
+/** Runs `ask` on a newly opened handle, then closes the handle. */
 export function withHandle<T>(opened: Evidence<number>, ask: (handle: number) => Evidence<T>): Evidence<T> {
   if (opened.kind !== 'seen') return opened;
   try {
@@ -70,9 +73,9 @@ const TABLES = {
   v6: { family: 23, bytes: 56, address: [0, 16], port: 20, pid: 52 },
 } as const;
 const OWNER_PID_LISTENER = 3;
-/** Room for some thousand listeners. */
+/** Enough for a few thousand listeners. */
 const TABLE_BYTES = 262_144;
-/** Addresses that take a connection to 127.0.0.1, the closest first. */
+/** Addresses that accept a connection to 127.0.0.1, most specific first. */
 const TAKES_LOOPBACK = ['7f000001', '0'.repeat(8), '0'.repeat(32)];
 
 function listenersOn(port: number): readonly { readonly address: string; readonly pid: number }[] {
@@ -86,7 +89,7 @@ function listenersOn(port: number): readonly { readonly address: string; readonl
   });
 }
 
-/** Own is a listener of the program's first process, or of another process in its job. */
+/** A listener counts as the program's if it is the program's first process or another process in its job. */
 export function windowsListener(program: { readonly pid: number; readonly activation: string }, port: number) {
   const onPort = listenersOn(port);
   const [pid = 0] = TAKES_LOOPBACK.flatMap((taken) => onPort.find(({ address }) => address === taken)?.pid ?? []);
@@ -99,7 +102,7 @@ export function windowsListener(program: { readonly pid: number; readonly activa
 
 function holds(job: number, pid: number): Evidence<boolean> {
   const process = kernel32().OpenProcess(ACCESS.process, 0, pid);
-  // Every process of the job is this user's own, and can be opened.
+  // Every process of the job belongs to this user and can be opened. So this one is not in the job.
   if (process === 0) return seen(false);
   const answer = Buffer.alloc(4);
   return withHandle(seen(process), () =>

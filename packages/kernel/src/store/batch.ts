@@ -11,7 +11,7 @@ import {
   STATE_VERSION_KEY,
 } from './port.ts';
 
-/** A batch as a backend applies it: everything checked and encoded, nothing left that could be refused for its form. */
+/** A batch that is validated and encoded, ready for a backend to apply. */
 export interface EncodedBatch extends BatchConditions {
   readonly mutations: readonly {
     readonly key: RecordKey;
@@ -22,7 +22,7 @@ export interface EncodedBatch extends BatchConditions {
   readonly history: readonly HistoryDraft[];
 }
 
-/** Both versions after a batch; each record's generation is the one of its space. */
+/** Both versions after a batch. A written record's generation is the version of its space. */
 export interface Versions {
   readonly catalogue: number;
   readonly journal: number;
@@ -61,7 +61,9 @@ export function raised(versions: Versions, batch: EncodedBatch): Versions {
   return { catalogue: versions.catalogue + touches('catalogue'), journal: versions.journal + touches('journal') };
 }
 
-/** The first precondition that does not hold, and what is there instead. Without a version, none is met. */
+/**
+ * Returns the first failed precondition and the actual value. If `stateVersion` is omitted, any `atStateVersion` fails.
+ */
 export function conflictOf(
   batch: EncodedBatch,
   generationOf: (key: RecordKey) => number | 'absent',
@@ -81,7 +83,7 @@ export function conflictOf(
 
 const ID_PATTERN = /^[\x21-\x7e]{1,512}$/;
 
-/** Whether a record can have this id: whoever looks for words of somebody else asks first. */
+/** Whether a record can have this id. Call it before looking up an id from outside input. */
 export const isRecordId = (id: string): boolean => ID_PATTERN.test(id);
 
 /** Throws `TypeError` for a key that no record can have. */
@@ -90,7 +92,7 @@ export function checkKey(codec: RecordCodec, key: RecordKey): void {
   if (!isRecordId(key.id)) throw new TypeError('a record id is 1 to 512 visible ASCII characters');
 }
 
-/** The page's size; all of it that fits when none was named. Throws `TypeError` beyond the limit. */
+/** Returns the page size, by default the maximum. Throws `TypeError` if it is out of range. */
 export function pageLimit(limit: number | undefined): number {
   if (limit === undefined) return MAX_PAGE;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE) {

@@ -26,7 +26,7 @@ export const historyEntrySchema = z.strictObject({
   body: z.json(),
 });
 
-/** The entry that `draft` becomes behind `head`. */
+/** Turns `draft` into the entry that follows `head`. */
 export function chained(head: HistoryHead, draft: HistoryDraft): HistoryEntry {
   const entry = {
     schema: 'idunn.history/v1',
@@ -42,7 +42,7 @@ export function chained(head: HistoryHead, draft: HistoryDraft): HistoryEntry {
   return { ...entry, digest: digestJson(entry) };
 }
 
-/** Reads an entry back and holds it against its own digest. Throws `StoreFault` when they differ. */
+/** Parses an entry and checks it against its own digest. Throws `StoreFault` if they differ. */
 export function readEntry(text: string, sequence: number): HistoryEntry {
   const entry = parsedEntry(text, sequence);
   const { digest: stated, ...rest } = entry;
@@ -52,7 +52,7 @@ export function readEntry(text: string, sequence: number): HistoryEntry {
   return entry;
 }
 
-/** The head behind `entry`, if it follows `head` without a gap. Throws `StoreFault` when it does not. */
+/** Returns the new head after `entry`. Throws `StoreFault` unless `entry` directly follows `head`. */
 export function following(head: HistoryHead, entry: HistoryEntry): HistoryHead {
   if (entry.sequence !== head.sequence + 1 || entry.previous !== head.digest) {
     throw new StoreFault('store-unreadable', `The history is broken behind entry ${head.sequence}.`);

@@ -14,17 +14,17 @@ export interface RecordKind {
   readonly versions: Readonly<Record<string, Shape<object>>>;
 }
 
-/** What a store knows of its records: what it cannot read back is never written (F28). */
+/** Encodes and decodes a store's records. It never writes a record that it could not read back (F28). */
 export interface RecordCodec {
   /** Throws `TypeError` for a kind that is not registered in that space. */
   kindOf(space: Space, kind: string): RecordKind;
   /** The canonical text of a value. Throws `StoreFault` for a value that could not be read back. */
   encode(key: RecordKey, value: RecordValue): string;
-  /** The value of a stored text. Throws `StoreFault` when its version is unknown or its shape is another. */
+  /** Decodes stored text. Throws `StoreFault` if the version is unknown or the shape does not match. */
   decode(key: RecordKey, text: string): RecordValue;
 }
 
-/** Builds the codec of all registered kinds. Throws `TypeError` when two rooms register one kind. */
+/** Builds the codec of all registered kinds. Throws `TypeError` if a kind is registered twice. */
 export function recordCodec(kinds: readonly RecordKind[]): RecordCodec {
   const known = new Map(kinds.map((kind) => [`${kind.space}/${kind.kind}`, kind]));
   if (known.size !== kinds.length) throw new TypeError('a record kind is registered twice');

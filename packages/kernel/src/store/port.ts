@@ -3,8 +3,8 @@ import type { Digest } from '../digest.ts';
 import type { Json, JsonObject } from '../json.ts';
 
 /**
- * Two spaces kept apart: the catalogue is what people and programs ask for and are told (state version, receipts);
- * the journal is the engine's progress, which never spoils anybody's precondition.
+ * Two separate spaces. The catalogue holds clients' requests and their results (state version, receipts). The journal
+ * holds the engine's progress, which never invalidates a client's precondition.
  */
 export type Space = 'catalogue' | 'journal';
 
@@ -15,7 +15,7 @@ export interface RecordKey {
   readonly id: string;
 }
 
-/** A record's value. `schema` names shape and version (`idunn.transaction/v1`); an unknown one is refused, loudly. */
+/** A record's value. `schema` names its shape and version (`idunn.transaction/v1`). An unknown schema is an error. */
 export type RecordValue = JsonObject & { readonly schema: string };
 
 export interface StoredRecord<V extends RecordValue = RecordValue> {
@@ -58,7 +58,7 @@ export interface HistoryEntry extends HistoryDraft {
   readonly digest: Digest;
 }
 
-/** A record that must be as it was read, and that the batch need not write. */
+/** A record that must be unchanged since it was read. The batch need not write it. */
 export interface RequiredRecord {
   readonly key: RecordKey;
   readonly generation: number | 'absent';
@@ -67,7 +67,7 @@ export interface RequiredRecord {
 /** Preconditions without a write. The store checks them in the commit itself, before those of the mutations. */
 export interface BatchConditions {
   readonly requires?: readonly RequiredRecord[];
-  /** The catalogue's state version before this batch. Another one is a conflict on `STATE_VERSION_KEY`. */
+  /** The catalogue's expected state version before this batch. A mismatch is a conflict on `STATE_VERSION_KEY`. */
   readonly atStateVersion?: number;
 }
 
@@ -87,17 +87,17 @@ export type CommitResult =
   | { readonly kind: 'unknown'; readonly because: string };
 
 /**
- * The record store: compare-and-swap by generation over several records at once. Reads of a record that cannot be
- * decoded, and writes that the disk refuses, throw `StoreFault`; nothing is acted on and what was there stays (F27,
- * F28). Operations take effect in the order in which they were asked for. The state version rises by one with each
- * committed batch that names a catalogue record, the journal version with each that names a journal record; a batch of
- * history alone raises neither. Ids are 1 to 512 visible ASCII characters. A key, batch or page outside its limits is a
- * fault of the caller: `TypeError`.
+ * The record store: compare-and-swap by generation over several records at once. Reading an undecodable record, or a
+ * failed disk write, throws `StoreFault` and leaves the stored data unchanged (F27, F28). Operations take effect in
+ * call order. Each committed batch raises the state version by one if it names a catalogue record, and the journal
+ * version if it names a journal record. A batch with only history raises neither. Ids are 1 to 512 visible ASCII
+ * characters. A key, batch or page outside its limits throws `TypeError`.
  */
 export interface RecordStore {
   get(key: RecordKey): Promise<StoredRecord | null>;
   /**
-   * Records of one kind in id order; `prefix` narrows by id, `after` continues behind an id, `limit` is at most 10,000.
+   * Records of one kind in id order. `prefix` filters by id, `after` resumes after an id, and `limit` is at most
+   * 10,000.
    */
   list(
     space: Space,
@@ -105,7 +105,7 @@ export interface RecordStore {
     options?: { prefix?: string; after?: string; limit?: number },
   ): Promise<readonly StoredRecord[]>;
   commit(batch: Batch): Promise<CommitResult>;
-  /** Entries in order; `after` continues behind a sequence, in the direction of reading; `subject` narrows. */
+  /** Entries in order. `after` resumes after a sequence number, in the direction of reading. `subject` filters. */
   history(options?: {
     subject?: string;
     after?: number;

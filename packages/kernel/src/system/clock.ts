@@ -18,7 +18,10 @@ export function systemClock(): Clock {
 
 const SYSTEM_TIME_OF_DAY = 3;
 
-/** The time of the boot. Windows shifts it whenever the clock is set, and keeps the sum of those shifts beside it. */
+/**
+ * Identifies the boot by its time. Windows shifts that time whenever the clock is set, so subtract the sum of the
+ * shifts.
+ */
 function windowsBootId(): string {
   const ntdll = windowsCalls('ntdll.dll', { NtQuerySystemInformation: 'int (int, void *, uint32, void *)' })();
   const times = Buffer.alloc(48);

@@ -1,13 +1,13 @@
 import { lstatSync } from 'node:fs';
 import type { Timers } from '../clock.ts';
 
-/** How soon a socket whose file was taken away is listened on again. */
+/** How often to check whether the socket's file was deleted. */
 const LOOK_MS = 1_000;
 
 /**
- * Looks slowly whether the file of a listening socket is still the one that was made, for no event tells: whoever
- * cleans old files up leaves a program alive and out of reach. `mend` listens again; where it fails it is called again.
- * Call this right after listening. Answers how to end it.
+ * Polls whether a listening socket's file is still the original, because no event reports its deletion. A cleaner of
+ * old files could otherwise leave a program running but unreachable. `mend` listens again, and is retried if it fails.
+ * Call this right after listening. Returns a function that stops the polling.
  */
 export function keepSocket(path: string, timers: Timers, mend: () => Promise<void>): () => void {
   let own = fileAt(path);

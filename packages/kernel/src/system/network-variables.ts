@@ -1,8 +1,8 @@
 const PROXIES = ['HTTP_PROXY', 'HTTPS_PROXY', 'ALL_PROXY', 'NO_PROXY'];
 
 /**
- * Variables by which a machine tells programs how they reach the network: proxies, certificates, registries. They
- * belong to the machine and not to what is built on it.
+ * Variables that tell programs how to reach the network: proxies, certificates, registries. They belong to the machine,
+ * not to the build.
  */
 export const NETWORK_VARIABLES: readonly string[] = [
   ...PROXIES,

@@ -1,6 +1,6 @@
 import { userInfo } from 'node:os';
 
-/** Who runs this process. A user without an account, as containers often have one, still has its number. */
+/** The user that runs this process. A user without an account, which is common in containers, is named by its uid. */
 export function ownUser(): { readonly name: string; readonly uid: number } {
   const uid = process.geteuid?.() ?? -1;
   try {

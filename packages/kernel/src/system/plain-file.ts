@@ -6,14 +6,14 @@ const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
 
 export interface PlainFile {
   readonly limitBytes: number;
-  /** Where people may have put a link in the place of their file. */
+  /** Set this for files that users may have replaced with a symlink. */
   readonly followLink?: boolean;
 }
 
 /**
- * The bytes of a plain file; `null` when it is not there. Anybody may have put anything in its place: nothing is waited
- * for (a pipe that nobody writes to holds up whoever opens it, for ever), no link is followed unless it is asked for,
- * and what is larger than the limit is not read. Throws for whatever is there and cannot be read so (I10).
+ * Reads a regular file, or returns `null` if it does not exist. The path may hold anything. So this never blocks on a
+ * fifo, follows a symlink only on request, and reads no file over the limit. Throws if something exists but cannot be
+ * read under these rules (I10).
  */
 export async function readPlainFile(file: string, about: PlainFile): Promise<Buffer | null> {
   try {
@@ -29,7 +29,7 @@ export async function readPlainFile(file: string, about: PlainFile): Promise<Buf
   }
 }
 
-/** The same at once, for the few small files that are read where nothing else may come between. */
+/** The synchronous version, for the few small files that must be read without yielding. */
 export function readPlainFileSync(file: string, about: PlainFile): Buffer | null {
   try {
     const descriptor = openSync(file, flagsFor(file, about));

@@ -7,11 +7,11 @@ export const ON_WINDOWS = process.platform === 'win32';
 /** The directory of Windows itself, which only administrators change. */
 export const windowsDirectory = (): string => process.env['SystemRoot'] ?? 'C:\\Windows';
 
-/** They describe the machine and no user. Without them sockets, random numbers or the search for a compiler fail. */
+/** These describe the machine, not a user. Without them, sockets, random numbers or the search for a compiler fail. */
 const MACHINE_VARIABLES = `SystemRoot SystemDrive windir ComSpec PATHEXT OS NUMBER_OF_PROCESSORS PROCESSOR_ARCHITECTURE
   ProgramData ProgramFiles ProgramFiles(x86) ProgramW6432`.split(/\s+/);
 
-/** The variables, and what a program on Windows needs beside them. Names have no case there. */
+/** Adds the variables that a program needs on Windows. Names are case-insensitive there. */
 export function withWindowsVariables(given: Readonly<Record<string, string>>): Record<string, string> {
   const taken = new Set(Object.keys(given).map((name) => name.toUpperCase()));
   const needed: readonly (readonly [string, string | undefined])[] = [
@@ -24,7 +24,10 @@ export function withWindowsVariables(given: Readonly<Record<string, string>>): R
   return { ...Object.fromEntries(added), ...given };
 }
 
-/** Options of `spawn` for a program that `killGroup` may end. On Windows a detached one's children open windows. */
+/**
+ * `spawn` options for a program that `killGroup` can kill. On Windows, the children of a detached program would open
+ * windows.
+ */
 export const OWN_GROUP = { detached: !ON_WINDOWS, windowsHide: true } as const;
 
 const SYNCHRONIZE = 0x10_0000;
@@ -35,9 +38,9 @@ export function killGroup(child: ChildProcess): void {
   if (ON_WINDOWS) {
     if (child.exitCode !== null || child.signalCode !== null) return;
     const taskkill = join(windowsDirectory(), 'System32', 'taskkill.exe');
-    // A handle keeps the pid from another process until taskkill has used it (F12).
+    // Hold a handle so that the pid is not reused before taskkill has used it (F12).
     const held = kernel32().OpenProcess(SYNCHRONIZE, 0, child.pid);
-    // Not imported: every program of Idunn loads this file.
+    // Loaded lazily, because every program of Idunn loads this file.
     const { execFile } = process.getBuiltinModule('node:child_process');
     execFile(taskkill, ['/T', '/F', '/PID', String(child.pid)], { windowsHide: true }, () => {
       child.kill();

@@ -5,16 +5,16 @@ import type { Timers } from '../clock.ts';
 import { keepSocket } from './kept-socket.ts';
 import { ON_WINDOWS } from './platform.ts';
 
-/** Connections that may wait to be taken: every workload of a machine comes back at once after a restart. */
+/** The listen backlog. It is large because all workloads of a machine reconnect at once after a restart. */
 const BACKLOG = 4_096;
 
-/** Who may connect: this user alone, or everybody who can pass through to the socket. */
+/** Who may connect: only this user, or every user who can reach the socket's path. */
 export type SocketAudience = 'this-user' | 'everybody';
 
 /**
- * Listens on a Unix socket that only this user can reach, unless it is for everybody. What lies there is a leftover:
- * its maker held the same lock. Where the socket’s file is taken away it is made again. On Windows the path names a
- * pipe, which has no file, and to which only this user and administrators can write.
+ * Listens on a Unix socket that only this user can reach, unless `audience` is `everybody`. An existing file is stale,
+ * because its creator held the same lock. If the socket's file is deleted, it is recreated. On Windows the path names a
+ * pipe, which has no file and which only this user and administrators can write to.
  */
 export async function listenPrivately(
   path: string,
@@ -39,7 +39,7 @@ export async function listenPrivately(
   };
 }
 
-/** Closing stops listening and removes the socket; connections that are open stay their owner's to end. */
+/** Closing stops listening and removes the socket. The caller must close any open connections. */
 export interface PrivateServer {
   close(): Promise<void>;
 }

@@ -6,9 +6,9 @@ export type LockAttempt =
   | { readonly kind: 'failed'; readonly because: string };
 
 /**
- * Holds a file's lock for as long as this process lives. It is SQLite's exclusive lock on a file of its own, opened
- * once: the kernel lifts it with the process, however that ends, so no stale lock can be left behind and two starters
- * cannot both win.
+ * Locks a file for as long as this process lives, with SQLite's exclusive lock on a dedicated file that is opened once.
+ * The kernel releases the lock when the process exits for any reason. So no stale lock remains, and two starting
+ * processes cannot both get it.
  */
 export function holdLock(path: string): LockAttempt {
   let database: DatabaseSync | undefined;

@@ -11,8 +11,8 @@ export type Written =
   | { readonly kind: 'failed'; readonly because: string };
 
 /**
- * Replaces a file so that a reader, or a crash at any instant, finds the old bytes or the new ones whole (F9, F28).
- * What is worth nothing after a reboot need only survive the death of its `process`, and waits for no disk.
+ * Replaces a file atomically: a reader, or a crash at any instant, sees either the old or the new content (F9, F28).
+ * For data that is useless after a reboot, pass `process`, which skips the disk sync.
  */
 export async function replaceFile(
   path: string,

@@ -2,8 +2,8 @@ import type { DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '../store/sqlite/faults.ts';
 
 /**
- * Only `damaged` may refuse anything: the file's pages, trees or records are broken for every SQLite. `doubtful` is
- * what may depend on the program's own functions, collations, modules, key or version of SQLite.
+ * Only `damaged` may cause a refusal: the file's pages, trees or records are broken for every SQLite. `doubtful` is a
+ * finding that may depend on the program's own functions, collations, modules, key or version of SQLite.
  */
 export type DatabaseVerdict =
   | { readonly kind: 'sound' }
@@ -18,9 +18,9 @@ const SQLITE_TOOBIG = 18;
 const BROKEN: ReadonlySet<number | null> = new Set([11, 26]);
 /** SQLite checks the pages first, and begins its report on them with this line. */
 const OF_THE_PAGES = /^\*\*\* in database \w+ \*\*\*\s*/;
-/** What it reports of a record that it cannot read. A virtual table may report the same of its own index. */
+/** SQLite's message for a record that it cannot read. A virtual table may report the same about its own index. */
 const OF_A_RECORD = 'database disk image is malformed';
-/** No version of SQLite reads a statement that breaks off, or that has a control character between its words. */
+/** No version of SQLite accepts a truncated statement, or one with a control character between its tokens. */
 const OF_A_BROKEN_TEXT = /^malformed database schema .* - (?:incomplete input|unrecognized token: "\p{Cc})/su;
 const BROKEN_TEXT = `SELECT name FROM sqlite_schema
   WHERE instr(sql, char(0)) OR (sql IS NOT NULL AND sql != '' AND sql NOT LIKE 'CREATE%')`;
@@ -28,9 +28,9 @@ const BROKEN_TEXT = `SELECT name FROM sqlite_schema
 const OF_A_ROW = / (?:in|from) (?:index )?(.+)$/s;
 const STATEMENTS_OF = `SELECT sql FROM sqlite_schema AS one WHERE EXISTS (SELECT 1 FROM sqlite_schema
   WHERE rootpage > 0 AND instr(?1 || '.', name || '.') = 1 AND one.name IN (name, tbl_name))`;
-/** A program can replace what these do, like any function. */
+/** A program can override these operators, like any function. */
 const REPLACEABLE = /\b(?:COLLATE|LIKE|GLOB|REGEXP|MATCH)\b|->/i;
-/** In a plain schema, each index may have a finding that is no damage. */
+/** Under the plain schema, each index may produce a finding that is not damage. */
 const FINDINGS_LIMIT = 10_000;
 /** SQLite checks the header of a record up to the last column of its table. */
 const COLUMNS = Array.from({ length: 64 }, (_, index) => `c${index}`).join();
@@ -47,7 +47,10 @@ const PLAIN_SCHEMA = `
       THEN format('CREATE TABLE "%w" (${COLUMNS}, PRIMARY KEY (c0)) WITHOUT ROWID', name)
     ELSE format('CREATE TABLE "%w" (${COLUMNS})', name) END`;
 
-/** Judges a program's database that nobody writes, and changes nothing. `quick` does not compare indexes with rows. */
+/**
+ * Checks a program's database without changing it. No process may be writing to it. `quick` does not compare indexes
+ * with rows.
+ */
 export function verdictOn(database: DatabaseSync, depth: 'full' | 'quick'): DatabaseVerdict {
   const check = depth === 'full' ? 'integrity_check' : 'quick_check';
   let because: string;
@@ -76,8 +79,8 @@ function isCertain(database: DatabaseSync, finding: string): boolean {
 }
 
 /**
- * SQLite's check stops at its first finding, or cannot begin. So it is repeated on a plain schema, in a transaction
- * that is undone. A database that may only be read allows none, and gets the answer `ifReadOnly`.
+ * SQLite's check stops at its first finding, or cannot begin. So repeat it on a plain schema, in a transaction that is
+ * rolled back. A read-only database allows no such transaction, so the result is then `ifReadOnly`.
  */
 function damageOfStructure(database: DatabaseSync, ifReadOnly: string | null): string | null {
   database.enableDefensive(false);
@@ -102,13 +105,13 @@ function damageOfStructure(database: DatabaseSync, ifReadOnly: string | null): s
   }
 }
 
-/** The first line of a finding on a plain schema, if that is one of the file's structure. */
+/** Returns the first line of a finding on the plain schema, if the finding concerns the file's structure. */
 function damageIn(finding: string): string | null {
   if (OF_THE_PAGES.test(finding)) return finding.replace(OF_THE_PAGES, '').split('\n')[0] ?? finding;
   return finding === OF_A_RECORD ? finding : null;
 }
 
-/** Any other error tells of the disk or of a lock. */
+/** Any other error points to the disk or a lock. */
 function isOfTheContent(error: unknown): error is Error {
   const code = resultCodeOf(error);
   return code === SQLITE_ERROR || code === SQLITE_TOOBIG || BROKEN.has(code);

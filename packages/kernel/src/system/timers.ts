@@ -3,7 +3,7 @@ import type { Timers } from '../clock.ts';
 /** The longest delay that Node's timers carry; a longer one would fire at once. */
 const LONGEST_DELAY_MS = 2_147_483_647;
 
-/** The event loop's timers; a delay of any length is kept. */
+/** The event loop's timers, with support for delays of any length. */
 export const systemTimers: Timers = {
   after(delayMs, fire) {
     let timer: NodeJS.Timeout;

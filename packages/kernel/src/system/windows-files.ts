@@ -3,14 +3,16 @@ import { rename } from 'node:fs/promises';
 import { ON_WINDOWS } from './platform.ts';
 import { systemTimers } from './timers.ts';
 
-/** Windows has no `O_NOFOLLOW`. There this throws before an `open` what that flag makes it throw on Linux. */
+/**
+ * Emulates `O_NOFOLLOW`, which Windows lacks. Call it before `open`: it throws the error that the flag causes on Linux.
+ */
 export function refuseLink(path: string): void {
   if (ON_WINDOWS && lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
     throw Object.assign(new Error(`${path} is a symbolic link`), { code: 'ELOOP', path, syscall: 'open' });
   }
 }
 
-/** Windows flushes only what is open for writing, and a read-only file cannot be opened so. */
+/** Windows flushes only files that are open for writing, so a read-only file is made writable for the open. */
 export function openToFlush(path: string): number {
   const { mode } = statSync(path);
   if ((mode & 0o200) !== 0) return openSync(path, 'r+');
@@ -22,7 +24,7 @@ export function openToFlush(path: string): number {
   }
 }
 
-/** Flushes a directory on Windows, where its file system can: the others refuse with one of these codes. */
+/** Flushes a directory on Windows. Ignores the error codes of file systems that do not support this. */
 export function flushDirectory(path: string): void {
   try {
     const descriptor = openToFlush(path);
@@ -39,7 +41,7 @@ export function flushDirectory(path: string): void {
 const RENAME_TRIES = 40;
 const RENAME_PAUSE_MS = 25;
 
-/** Windows replaces no file that is read-only, nor one that a reader or a virus scanner has open at that moment. */
+/** Retries, because Windows cannot replace a file that is read-only or that a reader or a virus scanner has open. */
 async function renamePatiently(from: string, to: string): Promise<void> {
   for (let tried = 1; ; tried++) {
     try {
@@ -52,7 +54,7 @@ async function renamePatiently(from: string, to: string): Promise<void> {
   }
 }
 
-/** Renames a file, over another one where one is there. */
+/** Renames a file, replacing any existing file. */
 export const renameOver = (from: string, to: string): Promise<void> =>
   (ON_WINDOWS ? renamePatiently : rename)(from, to);
 

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 
-/** Why a file is no text, and where it stops being one. Line and column count from 1. */
+/** Why a file is not valid text, and at which position. Line and column count from 1. */
 export interface TextFault {
   readonly line: number;
   readonly column: number;
   /** The line, as far as it can be shown. */
   readonly shown: string;
-  /** Without the file's name and a full stop. */
+  /** Without the file's name or a final period. */
   readonly because: string;
 }
 
@@ -16,9 +16,9 @@ const LOST = '\uFFFD';
 const SHOWN_CHARACTERS = 300;
 
 /**
- * What a file says that a person saved, on whatever system: UTF-8 with or without a byte-order mark or UTF-16 with one,
- * its lines ended as on Unix or on Windows. The text has no mark, and its lines end in `\n`. Never for the file of a
- * secret: its bytes are its owner's.
+ * Decodes a text file saved on any system: UTF-8 with or without a byte-order mark, or UTF-16 with one, and Unix or
+ * Windows line endings. The result has no mark, and its lines end in `\n`. Never use this for a secret, whose bytes
+ * must stay exact.
  */
 export function decodeText(source: string | Uint8Array): DecodedText {
   if (typeof source === 'string') return plain(source);
@@ -44,13 +44,13 @@ function plain(text: string): DecodedText {
     return faultAt(text, nothing, 'a NUL character, as UTF-16 without a byte-order mark has them: save it as UTF-8');
   }
   const unmarked = withoutMark(text);
-  // Nothing but carriage returns: the lines of an old Mac, or of a spreadsheet on one.
+  // Only carriage returns: the line endings of an old Mac, or of a spreadsheet saved on a Mac.
   return { text: unmarked.includes('\n') ? unmarked.replaceAll('\r\n', '\n') : unmarked.replaceAll('\r', '\n') };
 }
 
 const withoutMark = (text: string): string => (text.startsWith('\uFEFF') ? text.slice(1) : text);
 
-/** The first byte that was lost, and the character that stands for it; one that the file itself has is not lost. */
+/** Finds the first undecodable byte and its replacement character. Skips any U+FFFD that is really in the file. */
 function firstLost(text: string, source: Uint8Array): { readonly at: number; readonly byte: number | undefined } {
   let offset = 0;
   for (let from = 0; ; ) {

@@ -3,7 +3,7 @@ import { lookalikeAt } from './lookalike.ts';
 
 export type DecodedJson = { readonly value: unknown } | { readonly fault: TextFault };
 
-/** What a JSON file says that a person wrote or saved; what keeps it from being JSON is told at its place. */
+/** Parses a JSON file that a user wrote or saved. A syntax error is reported with its position. */
 export function decodeJson(source: string | Uint8Array): DecodedJson {
   const decoded = decodeText(source);
   if ('fault' in decoded) return decoded;
@@ -14,7 +14,7 @@ export function decodeJson(source: string | Uint8Array): DecodedJson {
   return { fault: { ...fault, because: fault.because + lookalikeAt(text, fault) } };
 }
 
-/** The value, or why the engine's own parser stopped, in its words. */
+/** Returns the value, or the error message of `JSON.parse`. */
 function failureOf(text: string): { readonly value: unknown } | string {
   try {
     return { value: JSON.parse(text) as unknown };
@@ -25,7 +25,10 @@ function failureOf(text: string): { readonly value: unknown } | string {
 
 const TOKEN = 'Unexpected token';
 
-/** The parser says where it stopped, but not for a token: that one is the last of the shortest piece that has it. */
+/**
+ * The parser reports its position, except for an unexpected token. For that, search for the shortest prefix that gives
+ * the error.
+ */
 function placeOf(text: string, failure: string): number {
   const said = /at position (\d+)/.exec(failure)?.[1];
   if (said !== undefined) return Number(said);

@@ -11,8 +11,8 @@ const LOOKALIKES: readonly (readonly [RegExp, string, string])[] = [
 const ANY = new RegExp(LOOKALIKES.map(([{ source }]) => source).join('|'));
 
 /**
- * What a reader may add to a fault about this piece of a file: the first character in it that only looks like the one
- * that is meant. Empty where there is none.
+ * A hint to append to a parse error. It names the first character in `piece` that only looks like the intended one.
+ * Empty if there is none.
  */
 export function lookalikeIn(piece: string): string {
   const found = ANY.exec(piece)?.[0];
@@ -22,7 +22,10 @@ export function lookalikeIn(piece: string): string {
   return ` (${known[1]}, U+${code}: ${known[2]})`;
 }
 
-/** The same for the place of a text where a parser stopped, and what else is often meant; both count from 1. */
+/**
+ * Like `lookalikeIn`, for the position where a parser stopped, and with hints for other common mistakes. Line and
+ * column count from 1.
+ */
 export function lookalikeAt(
   text: string,
   { line, column }: { readonly line: number; readonly column: number },

@@ -1,13 +1,16 @@
 import { decodeJson } from './json.ts';
 
-/** What npm and Yarn run of the project's own scripts while they install. */
+/** The project's own scripts that npm and Yarn run during an install. */
 const LIFECYCLE = 'preinstall install postinstall prepublish preprepare prepare postprepare dependencies'.split(' ');
 /** Packages whose own install script reads the project around them, or writes into it. */
 const READS_PROJECT = ['@prisma/client', 'prisma', 'msw', 'simple-git-hooks', 'lefthook', 'pre-commit'];
 /** A dependency, an override or a part of either that is a path. */
 const LOCAL = /":"(?:file:|link:|\.{1,2}(?:\/|")|~\/|\/|[^":]*\.(?:tgz|tar\.gz|tar)")/;
 
-/** Why installing the packages of this package.json may read the source beside it; `null` if nothing says so. */
+/**
+ * Explains why installing this package.json's packages may read the project's source. Returns `null` if there is no
+ * sign of that.
+ */
 export function whyInstallReadsSource(packageJson: string | Uint8Array, hasBindingGyp: boolean): string | null {
   const read = decodeJson(packageJson);
   const manifest: Readonly<Record<string, object | null | undefined>> = Object('value' in read ? read.value : null);

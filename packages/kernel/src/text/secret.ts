@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 /** Largest value of one secret, in bytes. */
 export const SECRET_LIMIT_BYTES = 65_536;
 
-/** A name becomes a file's. `.draft` ends the name of a file that is still being written. */
+/** A secret's name becomes a file name. The suffix `.draft` is reserved for files that are still being written. */
 export const SECRET_NAME = /^(?!.*\.draft$)[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/;
 export const SECRET_NAME_RULE = 'has up to 100 letters, digits, dots, dashes and underscores, a letter or digit first';
 

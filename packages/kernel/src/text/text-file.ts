@@ -1,12 +1,12 @@
 import { readPlainFile } from '../system/plain-file.ts';
 import { type DecodedText, decodeText } from './decode.ts';
 
-/** People write less; a larger file is a mistake. */
+/** A handwritten file is smaller than this, so a larger one is a mistake. */
 const LIMIT_BYTES = 4 * 2 ** 20;
 
 /**
- * Reads a file that a person wrote, a link to it followed; `null` when it is not there. Whatever else keeps it from
- * being read is a fault at its place, never an exception.
+ * Reads a handwritten file, following symlinks. Returns `null` if it does not exist. Any other failure is returned as a
+ * fault with a position, and never thrown.
  */
 export async function readTextFile(file: string): Promise<DecodedText | null> {
   try {

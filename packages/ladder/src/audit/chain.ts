@@ -27,13 +27,13 @@ const lineSchema = z.strictObject({
   detail: z.record(z.string(), z.json()),
 });
 
-/** The line that a draft becomes behind `head`. */
+/** Turns a draft into the line that follows `head`. */
 export function chained(head: Head, draft: AuditDraft): AuditLine {
   const line = { ...draft, schema: 'idunn.audit/v1', sequence: head.sequence + 1, previous: head.digest } as const;
   return { ...line, digest: digestJson(line) };
 }
 
-/** A line read back; `null` when it is not what was written. */
+/** Parses a line. Returns `null` if it is invalid or does not match its digest. */
 export function readLine(text: string): AuditLine | null {
   try {
     const line = lineSchema.parse(JSON.parse(text)) as AuditLine;
@@ -44,17 +44,17 @@ export function readLine(text: string): AuditLine | null {
   }
 }
 
-/** What a log is worth: whole up to its end, or broken behind a line. */
+/** The result of verifying a log: intact to its end, or broken at a line. */
 export type Verdict =
   | { readonly kind: 'whole'; readonly head: Head; readonly recovered: number }
   | { readonly kind: 'broken'; readonly line: number; readonly because: string };
 
-/** Most lines in a row that crashes can have cut short. */
+/** The limit on consecutive lines that crashes may have truncated. */
 const TORN_LIMIT = 16;
 
 /**
- * Follows the chain over every line of a log, in order. A line that a crash cut short is not broken when the next one
- * says so and carries its digest. What is missing at the end can only be told by whoever noted an earlier head.
+ * Verifies the chain over every line of a log, in order. A line truncated by a crash is accepted if the next line
+ * records that, with its digest. Lines missing from the end can be detected only by comparing with an earlier head.
  */
 export async function verifyLines(lines: AsyncIterable<string> | Iterable<string>): Promise<Verdict> {
   let head = EMPTY_LOG;

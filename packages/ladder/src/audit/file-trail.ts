@@ -19,10 +19,9 @@ export interface FileTrail extends AuditTrail {
 }
 
 /**
- * A log, made with the first line when it is not there, readable by its owner only; until then nothing is touched. An
- * append holds a lock that ends with its
- * process, and is synchronous from lock to sync, so that nothing comes between the line before and the line that
- * links to it.
+ * Opens a log that only its owner can read. The file is created with the first line, and nothing is touched before
+ * that. An append holds a lock that is released if its process exits. It is synchronous from lock to sync, so nothing
+ * can come between a line and the one that links to it.
  */
 export function openFileTrail(file: string): FileTrail {
   let lock: DatabaseSync | null = null;
@@ -66,19 +65,19 @@ function appended(file: string, draft: AuditDraft): Outcome<AuditLine> {
   }
 }
 
-/** JSON in one line to every reader: some take U+2028 and U+2029 for line ends. */
+/** JSON that every reader sees as one line. Some treat U+2028 and U+2029 as line endings. */
 const asLine = (line: AuditLine): string =>
   JSON.stringify(line).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029');
 
 interface End {
   readonly head: Head;
-  /** What a crash left behind the last whole line; `null` when nothing. */
+  /** What a crash left after the last complete line, or `null`. */
   readonly torn: string | null;
-  /** Whether that still lacks its line end. */
+  /** Whether that text lacks its final newline. */
   readonly unfinished: boolean;
 }
 
-/** The last whole line and what is behind it; `null` when there is no whole line where one must be. */
+/** Finds the last complete line and what follows it. Returns `null` if there must be such a line and none is found. */
 function endOf(log: number): End | null {
   const { size } = fstatSync(log);
   const tail = Buffer.alloc(Math.min(size, TAIL_BYTES));
@@ -97,7 +96,7 @@ function endOf(log: number): End | null {
   return { head: whole ?? EMPTY_LOG, torn: behind.length === 0 ? null : behind.join('\n'), unfinished };
 }
 
-/** A crash cut a line short: the log says so, and what it was, instead of losing it. */
+/** The entry that records a line truncated by a crash, so that it is not silently lost. */
 const recovered = (draft: AuditDraft, torn: string): AuditDraft => ({
   actor: draft.actor,
   tenant: draft.tenant,

@@ -8,9 +8,9 @@ export interface Actor {
   readonly from: string;
 }
 
-/** What happened, before it has a place in the log. */
+/** An event before it is chained into the log. */
 export interface AuditDraft extends Actor {
-  /** Milliseconds since the Unix epoch, for people; the order is the sequence's. */
+  /** Milliseconds since the Unix epoch, for display. The order comes from the sequence. */
   readonly atMs: number;
   readonly kind: 'clearance' | 'operation' | 'recovered';
   /** What was done or asked for: `promote dev to qa`, `scale orchard-qa-a`. */
@@ -31,8 +31,8 @@ export interface AuditLine extends AuditDraft {
   readonly digest: Digest;
 }
 
-/** A log that only grows. */
+/** An append-only log. */
 export interface AuditTrail {
-  /** Answers when the line is durable. A refusal means that nothing may be done that the line should have told of. */
+  /** Resolves when the line is durable. After a refusal, the action that the line describes must not be performed. */
   append(draft: AuditDraft): Promise<Outcome<AuditLine>>;
 }

@@ -1,7 +1,7 @@
 import type { Clock, JsonObject, Outcome } from '@idunn/kernel';
 import type { Actor, AuditDraft, AuditLine, AuditTrail } from './port.ts';
 
-/** Whose hand it is, and where it is written down. */
+/** Who is acting, and the log that records it. */
 export interface Auditing {
   readonly trail: AuditTrail;
   readonly who: Actor;
@@ -10,6 +10,6 @@ export interface Auditing {
 
 type What = Pick<AuditDraft, 'kind' | 'what' | 'target' | 'outcome'> & { readonly detail?: JsonObject };
 
-/** Writes one line as it stands, now. */
+/** Appends one line with the current time. */
 export const record = ({ trail, who, clock }: Auditing, what: What): Promise<Outcome<AuditLine>> =>
   trail.append({ ...who, atMs: clock.wallMs(), detail: {}, ...what });

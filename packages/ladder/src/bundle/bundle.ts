@@ -17,7 +17,7 @@ import { NOWHERE, unpack } from './unpack.ts';
 export interface SealRequest {
   /** The directory that a dump filled. Everything in it is sealed. */
   readonly staging: string;
-  /** The archive to be made; its manifest comes beside it. Neither may be there yet. */
+  /** The archive to create. Its manifest is written next to it. Neither may exist yet. */
   readonly bundle: string;
   readonly sourceSlot: string;
   readonly takenAtMs: number;
@@ -27,7 +27,7 @@ export interface SealRequest {
   readonly progress?: Progress;
 }
 
-/** Seals a directory into a bundle. A bundle is there when its manifest is: that is written last (F27). */
+/** Seals a directory into a bundle. The manifest is written last, and the bundle exists only once it does (F27). */
 export async function seal(request: SealRequest): Promise<Outcome<BundleManifest>> {
   const { bundle, staging, sourceSlot, takenAtMs, app, report } = request;
   return answered(bundle, async () => {
@@ -67,14 +67,14 @@ async function sealArchive(draft: string, staging: string, progress?: Progress):
   }
 }
 
-/** Two questions that must not be one: whether the bytes are what was sealed, and whether what was sealed was whole. */
+/** Answers two separate questions: whether the bytes are what was sealed, and whether what was sealed was complete. */
 export interface VerifyReport {
   readonly manifest: BundleManifest;
   /** Why the bytes are not what was sealed; empty when they are. */
   readonly problems: readonly string[];
   readonly intact: boolean;
   readonly completeness: Completeness;
-  /** Intact, and the capture was whole. */
+  /** Intact, and the capture was complete. */
   readonly usable: boolean;
 }
 
@@ -87,7 +87,7 @@ export async function verify(bundle: string, progress?: Progress): Promise<Outco
   );
 }
 
-/** What may be unsealed beside a bundle that is intact and whole. The verdict comes back all the same. */
+/** Allows unsealing a bundle that is incomplete or corrupt. The verdict is returned either way. */
 export interface LoadPolicy {
   readonly acceptIncomplete?: boolean;
   readonly acceptCorrupt?: boolean;
@@ -98,9 +98,8 @@ export interface Unsealed extends VerifyReport {
 }
 
 /**
- * Unseals a bundle into a directory that is not there yet. It is filled beside its place and takes it only when the
- * policy accepts what came out; else nothing is left of it. No policy accepts an entry that would leave the
- * directory.
+ * Unseals a bundle into a new directory. It fills a temporary directory next to it, and renames that only if the policy
+ * accepts the result. Otherwise it deletes it. No policy accepts an entry that would escape the directory.
  */
 export async function unseal(
   bundle: string,
@@ -131,7 +130,7 @@ export async function unseal(
   });
 }
 
-/** The manifest beside a bundle, checked by itself; the archive is not looked at. */
+/** Reads and checks a bundle's manifest, without reading the archive. */
 export async function loadManifest(bundle: string): Promise<Outcome<BundleManifest>> {
   const file = manifestPath(bundle);
   const source = await readFile(file).catch((error: Error) => error);
@@ -153,7 +152,7 @@ function refusedIncomplete(bundle: string, verdict: Completeness): Outcome<never
   return refused(refusal('bundle-incomplete', `${bundle} is not whole: ${what}.`));
 }
 
-/** Refusals and faults of the disk as answers. */
+/** Turns thrown refusals and disk errors into outcomes. */
 async function answered<T>(bundle: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await work();

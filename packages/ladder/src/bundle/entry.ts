@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, type Digest } from '@idunn/kernel';
 
-/** One file or directory of a bundle. Links, devices, sockets and pipes are none. */
+/** One file or directory of a bundle. Links, devices, sockets and pipes are not allowed. */
 export interface BundleEntry {
   /** From the root of the bundle, with slashes. */
   readonly path: string;
@@ -18,7 +18,7 @@ const NAME_LIMIT_BYTES = 255;
 /** Most entries of one directory. */
 export const DIRECTORY_LIMIT = 1_000_000;
 
-/** Why a path cannot be part of a bundle; `null` when it can. The same everywhere: no system reads it in two ways. */
+/** Why a path cannot be part of a bundle, or `null` if it can. An accepted path means the same on every system. */
 export function unsafeEntryPath(path: string): string | null {
   if (path === '' || Buffer.byteLength(path) > PATH_LIMIT_BYTES) return 'it is empty or too long';
   if (!path.isWellFormed() || path.includes('\uFFFD')) return 'it is not valid UTF-8';
@@ -33,7 +33,7 @@ export function unsafeEntryPath(path: string): string | null {
 /** By the bytes of the name. */
 export const compareNames = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-/** How a file system that ignores case or composition takes a name. */
+/** The name as a file system that ignores case or Unicode composition sees it. */
 const folded = (name: string): string => name.normalize('NFC').toLowerCase();
 
 interface Level {
@@ -42,9 +42,8 @@ interface Level {
 }
 
 /**
- * Holds a stream of entries to the one order of a bundle: each directory before what is in it, names in the order of
- * their bytes. So nothing comes twice and nothing comes beneath what is no directory, and only the names beside the
- * current path need to be remembered.
+ * Enforces a bundle's order on a stream of entries: each directory before its content, and names in byte order. So no
+ * entry can repeat or lie beneath a file, and only the siblings along the current path need to be remembered.
  */
 export class EntryOrder {
   readonly #levels: Level[] = [{ last: '', seen: new Set() }];
@@ -74,7 +73,7 @@ export class EntryOrder {
   }
 }
 
-/** The digest of everything that a bundle holds, entry by entry; times are no content. */
+/** The digest of everything in a bundle, entry by entry. Timestamps are not included. */
 export class RootDigest {
   readonly #hash = createHash('sha256');
   entries = 0;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
 import type { BundleEntry } from './entry.ts';
 
-// Everything that bundles write. Files are opened anew and never through a link.
+// The flags for every file that bundles write: always a new file, never through a link.
 
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
 
@@ -18,21 +18,21 @@ export async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Opens a file that is not there yet, readable by its owner only. */
+/** Creates a new file that only its owner can read. */
 export const createFile = (path: string, mode = 0o600): Promise<FileHandle> => open(path, NEW_FILE, mode);
 
-/** Writes all of a chunk: the system may take less of it at a time. */
+/** Writes a whole chunk, even if the system accepts only part of it at a time. */
 export async function writeAll(file: FileHandle, chunk: Uint8Array): Promise<void> {
   for (let at = 0; at < chunk.length; ) at += (await file.write(chunk, at)).bytesWritten;
 }
 
-/** Gives a file that is whole on the disk its name; the name is on the disk too when this returns. */
+/** Renames a complete, synced file, and makes the new name durable. */
 export async function publish(draft: string, path: string): Promise<void> {
   await rename(draft, path);
   await syncToDisk(dirname(path));
 }
 
-/** Writes a small file so that it is there whole or not at all. */
+/** Writes a small file atomically. */
 export async function writeWhole(path: string, text: string): Promise<void> {
   const draft = `${path}.partial`;
   await rm(draft, { force: true });
@@ -46,12 +46,12 @@ export async function writeWhole(path: string, text: string): Promise<void> {
   await publish(draft, path);
 }
 
-/** Removes a file of ours that is not whole. */
+/** Removes one of our incomplete files. */
 export const discardFile = (path: string): Promise<void> => rm(path, { force: true });
 
 /**
- * Removes a copy that is ours, directories that were copied closed to their owner included. The `removeTree` of
- * `@idunn/kernel/ownership` needs Linux's `/proc`, which this library does not ask for.
+ * Removes one of our copies, including directories that their owner may not write. The `removeTree` of
+ * `@idunn/kernel/ownership` needs Linux's `/proc`, which this library does not require.
  */
 export async function removeTree(path: string): Promise<void> {
   await openUp(path);
@@ -66,11 +66,11 @@ async function openUp(path: string): Promise<void> {
   }
 }
 
-/** A directory that fills up beside its place and takes it when it is whole. */
+/** A temporary directory that is filled next to its destination, and renamed when complete. */
 export class DraftDirectory {
   readonly #draft: string;
   readonly #place: string;
-  /** Directories whose own mode would keep their content out, and their mode. */
+  /** Directories whose mode would block writing their content, each with that mode. */
   readonly #closed: (readonly [path: string, mode: number])[] = [];
 
   private constructor(place: string) {
@@ -78,7 +78,7 @@ export class DraftDirectory {
     this.#draft = `${place}.partial`;
   }
 
-  /** Begins anew; what an earlier attempt left unfinished is removed. */
+  /** Starts a new draft, removing what an earlier attempt left unfinished. */
   static async begin(place: string): Promise<DraftDirectory> {
     const draft = new DraftDirectory(place);
     await draft.discard();

@@ -23,16 +23,16 @@ const bodySchema = z.strictObject({
   schema: z.literal(BUNDLE_VERSION),
   sourceSlot: z.string().min(1),
   takenAtMs: z.number(),
-  /** What the data is, in the application's own words. */
+  /** The application's description of the data. */
   app: z.string(),
   ...dumpReportSchema.shape,
   completeness: completenessSchema,
   archive: z.strictObject({
     format: z.literal('tar+zstd'),
-    /** The archive file as it lies beside this manifest. */
+    /** Describes the archive file next to this manifest. */
     bytes: z.int().min(0),
     digest,
-    /** What is in it. */
+    /** Describes the archive's content. */
     entries: z.int().min(0),
     contentBytes: z.int().min(0),
     rootDigest: digest,
@@ -45,7 +45,7 @@ export type BundleManifest = z.infer<typeof bundleManifestSchema>;
 /** Beside the archive and not in it: a manifest cannot describe an archive that it is part of. */
 export const manifestPath = (bundle: string): string => `${bundle}.json`;
 
-/** The manifest with the digest of all that it says. */
+/** Adds the digest of the manifest's content. */
 export const sealedManifest = (body: z.infer<typeof bodySchema>): BundleManifest => ({
   ...body,
   digest: digestJson(body),
@@ -53,7 +53,7 @@ export const sealedManifest = (body: z.infer<typeof bodySchema>): BundleManifest
 
 export const manifestText = (manifest: BundleManifest): string => `${canonicalJson(manifest)}\n`;
 
-/** Reads a manifest back. One of another version, or whose verdict is not that of its parts, is refused. */
+/** Parses a manifest. Refuses another version, or a verdict that does not match the parts. */
 export function parseManifest(source: string | Uint8Array, file: string): Outcome<BundleManifest> {
   const decoded = decodeJson(source);
   const json = 'fault' in decoded ? null : decoded.value;

@@ -23,7 +23,7 @@ export interface Packed {
 /** How much of a file or an archive is handled at a time; larger pieces cost more to allocate than they save. */
 export const CHUNK_BYTES = 128 * 1024;
 
-/** Told with the bytes of content that were handled so far. */
+/** Called with the number of content bytes processed so far. */
 export type Progress = (contentBytes: number) => void;
 
 /** Packs everything beneath `root` into an open file, a chunk at a time. Throws `RefusedError`. */
@@ -60,7 +60,7 @@ async function feed(tar: Pack, root: string, content: RootDigest, progress?: Pro
   tar.finalize();
 }
 
-/** One file, held to the size that its header promises: a file that grows or shrinks meanwhile is refused. */
+/** Packs one file. It is refused if it grows or shrinks from the size in its header meanwhile. */
 async function packFile(tar: Pack, root: string, entry: BundleEntry): Promise<Digest> {
   const hash = createHash('sha256');
   const file = await open(join(root, entry.path), constants.O_RDONLY | constants.O_NOFOLLOW);

@@ -1,6 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 
-/** Carries a refusal out of a stream to where it is answered. Never leaves this folder. */
+/** Carries a refusal out of a stream to the code that returns it. It never leaves this folder. */
 export class RefusedError extends Error {
   readonly refusal: Refusal;
 

@@ -14,11 +14,11 @@ import { unsafe } from './walk.ts';
 /** Where the entries of a bundle go. */
 export interface Sink {
   directory(entry: BundleEntry): Promise<void>;
-  /** Takes the content to its end. */
+  /** Must consume all of the content. */
   file(entry: BundleEntry, content: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** A sink that looks at everything and keeps nothing. */
+/** A sink that reads everything and keeps nothing. */
 export const NOWHERE: Sink = {
   directory: async () => {},
   async file(_, content) {
@@ -27,8 +27,8 @@ export const NOWHERE: Sink = {
 };
 
 /**
- * Reads an archive to its end, a chunk at a time, and answers everything in which it is not what its manifest says; an
- * empty list is an archive that is intact. Throws `RefusedError` for an entry that may not be written anywhere.
+ * Reads a whole archive, a chunk at a time, and returns every difference from its manifest. An empty list means that it
+ * is intact. Throws `RefusedError` for an entry that is unsafe to write anywhere.
  */
 export async function unpack(
   archive: string,
@@ -55,7 +55,7 @@ export async function unpack(
     createZstdDecompress({ chunkSize: CHUNK_BYTES }),
     tar,
   );
-  // Whoever reads the entries hears of it too; without a listener it would end the process.
+  // The loop over the entries sees the error too. Without this handler, it would crash the process.
   reading.catch(() => {});
   try {
     const order = new EntryOrder();
@@ -72,7 +72,7 @@ export async function unpack(
   } catch (error) {
     tar.destroy();
     await reading.catch(() => {});
-    // The disk that refuses says nothing about the archive.
+    // A disk error does not mean that the archive is damaged.
     if (error instanceof RefusedError || (error instanceof Error && 'syscall' in error)) throw error;
     problems.push(`the archive cannot be read to its end: ${error instanceof Error ? error.message : String(error)}`);
     return problems;
@@ -104,7 +104,7 @@ async function* hashed(stream: AsyncIterable<Uint8Array>, hash: { update(chunk: 
   }
 }
 
-/** Only files and directories are entries; what else an archive can hold is refused by its kind. */
+/** Only files and directories are valid entries. Every other type is refused. */
 function entryOf({ name, type, mode, size, mtime, linkname }: Header): BundleEntry {
   const path = name.replace(/\/$/, '');
   if ((type !== 'file' && type !== 'directory') || linkname) {

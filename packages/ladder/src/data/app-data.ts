@@ -5,8 +5,8 @@ import type { DumpReport, LoadReport } from './report.ts';
 import type { Watermark } from './watermark.ts';
 
 /**
- * The word of an application that one slot of it stands still. Loading asks for it, so that the order is in the
- * signature. Made by `quiesced`; it cannot be used for another slot.
+ * An application's proof that one of its slots is quiesced. Loading requires it, so the function signature enforces the
+ * order. `quiesced` creates it, and it is valid only for that slot.
  */
 export class Quiesced {
   readonly #slot: string;
@@ -24,7 +24,7 @@ export class Quiesced {
   }
 }
 
-/** Says that the slot stands still. Only an application's own `quiesce` can know. */
+/** Declares that the slot is quiesced. Only an application's own `quiesce` can know that. */
 export const quiesced = (slot: Slot, resumeToken: Json): Quiesced => new Quiesced(slot.name, resumeToken);
 
 export function requireQuiesced(token: Quiesced, slot: Slot): Outcome<void> {
@@ -33,25 +33,29 @@ export function requireQuiesced(token: Quiesced, slot: Slot): Outcome<void> {
 }
 
 /**
- * The seam between the ladder and an application. Everything that only the application knows is behind it: which parts
- * its data has, how it is stopped, what must not go out of a copy. What changes a slot takes the guard's clearance.
+ * The interface between the ladder and an application. It hides everything that only the application knows: which parts
+ * its data has, how it is stopped, and what a copy must not send out. Every method that changes a slot takes the
+ * guard's clearance.
  */
 export interface AppData {
   /** What this is, in a few words; it is written into every bundle. */
   describe(): string;
-  /** Makes the slot stand still: nothing writes until `resume`. */
+  /** Quiesces the slot: nothing writes until `resume`. */
   quiesce(clearance: Clearance, slot: Slot): Promise<Outcome<Quiesced>>;
-  /** Starts the slot again. It is called by name after every load, also one that failed, and never by disposal. */
+  /** Starts the slot again. It is called explicitly after every load, even a failed one, and never by disposal. */
   resume(clearance: Clearance, slot: Slot, token: Quiesced): Promise<Outcome<void>>;
   /** Puts a consistent copy of the slot's data into an empty directory, and declares every part of it. */
   dump(slot: Slot, staging: string): Promise<Outcome<DumpReport>>;
   /** Replaces the slot's data by what is in the directory: all of it, or none. */
   load(clearance: Clearance, slot: Slot, staging: string, token: Quiesced): Promise<Outcome<LoadReport>>;
-  /** Where the slot's data stands; `unknown` when it cannot be told, `absent` when the slot was seen to hold none. */
+  /**
+   * The watermark of the slot's data. `unknown` if it cannot be determined, and `absent` if the slot was seen to hold
+   * no data.
+   */
   watermark(slot: Slot): Promise<Evidence<Watermark>>;
   /**
-   * Takes out of a loaded copy what would act on the world, such as mail that waits to be sent. Answers what was
-   * done, a line each; an empty list says that there is nothing of the kind.
+   * Removes anything with outside effects from a loaded copy, such as queued mail. Returns one line for each thing
+   * done. An empty list means that there was nothing to remove.
    */
   neutraliseAfterLoad(clearance: Clearance, slot: Slot, token: Quiesced): Promise<Outcome<readonly string[]>>;
 }

@@ -17,7 +17,7 @@ export interface DirectoryOptions {
   /** The directory of a slot. Beside it the loading uses `<directory>.incoming` and `<directory>.previous`. */
   readonly locate: (slot: Slot) => string;
   readonly standing: AppControl;
-  /** Takes out of a loaded copy what would act on the world, and says what was done. */
+  /** Removes anything with outside effects from a loaded copy, and returns what was done. */
   readonly neutralise?: (directory: string) => Promise<readonly string[]>;
 }
 
@@ -85,7 +85,7 @@ async function capture(from: string, to: string): Promise<Part> {
   }
 }
 
-/** The newest change in whole microseconds, and how many files there are: a deletion moves the second only. */
+/** The newest change in whole microseconds, and the number of files. A deletion changes only the number. */
 async function watermarkOf(directory: string): Promise<Evidence<Watermark>> {
   try {
     if (!(await exists(directory))) return absent;

@@ -14,22 +14,21 @@ export interface LoadRequest {
   readonly staging: string;
   readonly auditing: Auditing;
   /**
-   * Asked once the slot stands still and before anything is replaced: whether what was agreed to is still all that
-   * would be lost.
+   * Called after the slot is quiesced and before anything is replaced. Checks that no more would be lost than was
+   * agreed.
    */
   readonly agreed?: () => Promise<Outcome<void>>;
 }
 
 export interface Loaded {
   readonly parts: readonly Part[];
-  /** What was taken out of the copy so that it does not act on the world. */
+  /** What was removed from the copy so that it has no outside effects. */
   readonly neutralised: readonly string[];
 }
 
 /**
- * Replaces the data of a slot: quiesce, load, neutralise, resume. After a load that failed the slot is started again
- * with the data that it had. A copy that was loaded and could not be neutralised is never started: its mail would go
- * out.
+ * Replaces a slot's data: quiesce, load, neutralise, resume. After a failed load, the slot restarts with its old data.
+ * A copy that was loaded but could not be neutralised is never started, because it would send its queued mail.
  */
 export async function loadInto(request: LoadRequest): Promise<Outcome<Loaded>> {
   const { data, clearance, slot } = request;

@@ -1,8 +1,8 @@
 import { literal, type PsqlSession } from './postgres-programs.ts';
 
 /**
- * What a database is made with and cannot be given later, as `CREATE DATABASE` takes it; `null` when there is none of
- * that name. The columns of a locale differ from version to version, so that the row is read as a document.
+ * The `CREATE DATABASE` options of a database that cannot be changed later, or `null` if it does not exist. The locale
+ * columns differ between versions, so the row is read as JSON.
  */
 export async function originOf(session: PsqlSession, database: string): Promise<string | null> {
   const [options = null] = await session.ask(`
@@ -19,8 +19,8 @@ export async function originOf(session: PsqlSession, database: string): Promise<
 }
 
 /**
- * Gives a database the privileges, limit, settings and comment of another whose owner it has. Settings that are lists
- * of names are kept by the server with quotes of its own.
+ * Copies the privileges, connection limit, settings and comment from another database with the same owner. The server
+ * stores settings that are lists of names with its own quoting.
  */
 export const liken = (session: PsqlSession, database: string, like: string): Promise<void> =>
   performAll(
@@ -48,8 +48,8 @@ export const liken = (session: PsqlSession, database: string, like: string): Pro
   );
 
 /**
- * Gives the session's database, and what belongs to its user there, to the owner of another database, but for what
- * extensions brought. A sequence of a column follows its table.
+ * Transfers the session's database, and its user's objects in it, to the owner of another database. Objects of
+ * extensions are skipped. A column's sequence follows its table.
  */
 export const giveAll = (session: PsqlSession, like: string): Promise<void> =>
   performAll(
@@ -71,7 +71,7 @@ export const giveAll = (session: PsqlSession, like: string): Promise<void> =>
         AND (deptype = 'e' OR (what LIKE 'TABLE %' AND deptype IN ('a', 'i') AND refobjsubid > 0)))`,
   );
 
-/** Runs the statements that a query answers as `words`, by their `step`. */
+/** Runs the statements that a query returns in `words`, ordered by `step`. */
 async function performAll(session: PsqlSession, query: string): Promise<void> {
   const statements = await session.ask(`SELECT to_json(words) FROM (${query}) AS said ORDER BY step`);
   for (const statement of statements) await session.perform(JSON.parse(statement) as string);

@@ -10,7 +10,7 @@ export interface PostgresConnection {
   readonly port: number;
   readonly user: string;
   readonly database: string;
-  /** A password file in PostgreSQL's own form. A password is never an argument, and never asked for. */
+  /** A password file in PostgreSQL's format. A password is never passed as an argument, and never prompted for. */
   readonly passwordFile?: string;
 }
 
@@ -32,7 +32,7 @@ export const POSTGRES_PROGRAMS: PostgresPrograms = {
 const OUTPUT_LIMIT_BYTES = 16 * 1024 * 1024;
 const STDERR_LIMIT = 4_000;
 
-/** What a program of PostgreSQL had to say when it did not succeed. */
+/** The error output of a PostgreSQL program that failed. */
 export class PostgresError extends Error {}
 
 /** The arguments that name a database. Throws `PostgresError` for a name that would be read as something else. */
@@ -51,7 +51,7 @@ const environmentFor = ({ passwordFile }: PostgresConnection): NodeJS.ProcessEnv
   ...(passwordFile === undefined ? {} : { PGPASSFILE: passwordFile }),
 });
 
-/** Runs one program to its end. Throws `PostgresError` with the end of what it said. */
+/** Runs one program to completion. Throws `PostgresError` with the end of its error output. */
 export async function runProgram(
   program: string,
   connection: PostgresConnection,
@@ -64,7 +64,7 @@ export async function runProgram(
   });
 }
 
-/** A text as SQL writes it. */
+/** Quotes a string as an SQL literal. */
 export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 type Failed = Error & { readonly stderr?: string };
@@ -97,12 +97,15 @@ export class PsqlSession {
     });
   }
 
-  /** The lines that the statement answers, rows and command tags. Throws `PostgresError` when it fails. */
+  /** Returns the statement's output lines: rows and command tags. Throws `PostgresError` if it fails. */
   ask(statement: string): Promise<readonly string[]> {
     return this.#sent(`${statement};`);
   }
 
-  /** The same for whatever an operator wrote: read by the server, so that psql waits for no quote to close (F2). */
+  /**
+   * Like `ask`, for statements that an operator wrote. The server parses them, so psql never waits for an unclosed
+   * quote (F2).
+   */
   perform(statements: string): Promise<readonly string[]> {
     return this.#sent(`SELECT ${literal(statements)} \\gexec`);
   }
@@ -127,7 +130,7 @@ export class PsqlSession {
   }
 }
 
-/** Works in one session and ends it, however the work ends. */
+/** Runs `work` in one session, and always closes the session. */
 export async function inSession<T>(
   connection: PostgresConnection,
   programs: PostgresPrograms,

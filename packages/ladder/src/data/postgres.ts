@@ -25,26 +25,26 @@ export interface PostgresOptions {
   /** The database of a slot. Loading also makes `<database>_incoming` and keeps `<database>_previous`. */
   readonly locate: (slot: Slot) => PostgresConnection;
   readonly standing: AppControl;
-  /** Tables, `table` or `schema.table`, that tell where the data stands. Without it the watermark is unknown. */
+  /** The tables (`table` or `schema.table`) that give the watermark. Without this, the watermark is unknown. */
   readonly watermark?: {
     readonly mark?: { readonly table: string; readonly column: string };
     readonly count: readonly string[];
   };
-  /** What a copy must not do, by what it is called: the statements are run once over a loaded copy, all or none. */
+  /** Named statements that remove a copy's outside effects. They run once on a loaded copy, in one transaction. */
   readonly neutralise?: readonly { readonly what: string; readonly statement: string }[];
   readonly programs?: PostgresPrograms;
 }
 
 /** The name of the dump in a staging directory. */
 export const POSTGRES_DUMP = 'database.pgdump';
-/** Databases are made and renamed from here. */
+/** The database to connect to when creating and renaming others. */
 const MAINTENANCE_DATABASE = 'postgres';
 
 /**
- * The data of an application in one PostgreSQL database: dumped by `pg_dump` in its custom format while the application
- * runs, with sequences and large objects, and restored into a new database that takes the place of the old one by one
- * transaction, with its locale, owner, privileges, limit and settings. Everything in it belongs to that owner; where no
- * database was, to the user that loads it.
+ * An application's data in one PostgreSQL database. `pg_dump` dumps it in its custom format while the application runs,
+ * including sequences and large objects. It is restored into a new database, which replaces the old one in one
+ * transaction and keeps its locale, owner, privileges, limit and settings. Everything in it belongs to that owner, or
+ * to the loading user if there was no database.
  */
 export function postgresData(options: PostgresOptions): AppData {
   const { locate, programs = POSTGRES_PROGRAMS } = options;
@@ -56,7 +56,7 @@ export function postgresData(options: PostgresOptions): AppData {
     dump: (slot, staging) =>
       answered(locate(slot), (connection) =>
         inSession(connection, programs, async (session) => {
-          // The dump and the watermark are of one snapshot.
+          // The dump and the watermark come from the same snapshot.
           await session.ask('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
           const [snapshot = ''] = await session.ask('SELECT pg_export_snapshot()');
           const watermark = options.watermark ? await watermarkOf(session, options.watermark) : null;
@@ -116,7 +116,7 @@ export function postgresData(options: PostgresOptions): AppData {
       return answered(locate(slot), (connection) =>
         inSession(connection, programs, async (session) => {
           const done: string[] = [];
-          // The settings of the database are for its application.
+          // Override the database's settings, which are meant for its application.
           await session.ask('BEGIN READ WRITE');
           await session.ask('SET LOCAL statement_timeout TO 0');
           for (const { what, statement } of options.neutralise ?? []) {
@@ -137,7 +137,7 @@ const CHANGED = /^(?:DELETE|UPDATE|MERGE|INSERT 0) (\d+)$/;
 const OWN_SCHEMAS = "nspname NOT LIKE 'pg\\_%' AND nspname <> 'information_schema'";
 const COUNT_TABLES = `SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE relkind IN ('r', 'p') AND ${OWN_SCHEMAS}`;
-/** Whom the tables belong to where they come from: told, and not carried over. */
+/** The roles that own the tables in the source. They are reported, but not carried over. */
 const OWNING_ROLES = `SELECT DISTINCT pg_get_userbyid(relowner) FROM pg_class c JOIN pg_namespace n
   ON n.oid = c.relnamespace WHERE ${OWN_SCHEMAS} ORDER BY 1`;
 
@@ -161,7 +161,9 @@ const namesFor = ({ database }: PostgresConnection): Names => ({
 const existing = async (session: PsqlSession, database: string): Promise<boolean> =>
   (await session.ask(`SELECT 1 FROM pg_database WHERE datname = ${literal(database)}`)).length > 0;
 
-/** Makes the new, empty database like the one that it will replace; answers whether there is one. */
+/**
+ * Creates the new, empty database with the options of the one that it will replace. Returns whether that one exists.
+ */
 async function begin(session: PsqlSession, { own, incoming }: Names): Promise<boolean> {
   await session.ask(`DROP DATABASE IF EXISTS ${quoted(incoming)}`);
   const origin = await originOf(session, own);
@@ -169,7 +171,7 @@ async function begin(session: PsqlSession, { own, incoming }: Names): Promise<bo
   return origin !== null;
 }
 
-/** Owners and what the planner needs; answers the number of tables that came. */
+/** Sets the owners and the planner's statistics. Returns the number of tables loaded. */
 const settled = (incoming: PostgresConnection, programs: PostgresPrograms, { own }: Names): Promise<number> =>
   inSession(incoming, programs, async (session) => {
     await giveAll(session, own);
@@ -177,12 +179,15 @@ const settled = (incoming: PostgresConnection, programs: PostgresPrograms, { own
     return Number((await session.ask(COUNT_TABLES))[0]);
   });
 
-/** One transaction: whoever connects finds the old database or the new one. A session that is left over refuses it. */
+/**
+ * Swaps the databases in one transaction, so a client finds either the old one or the new one. It fails if a session is
+ * still connected.
+ */
 async function exchange(session: PsqlSession, { own, incoming, previous }: Names, replaced: boolean): Promise<void> {
   await session.ask(`DROP DATABASE IF EXISTS ${quoted(previous)}`);
   await session.ask('BEGIN');
   if (replaced) {
-    // Not before: a limit or a setting of the slot is for those who use it, and could keep the copy from being loaded.
+    // Apply these only now: the slot's limit and settings are meant for its users, and could block the load.
     await liken(session, incoming, own);
     await session.ask(`ALTER DATABASE ${quoted(own)} RENAME TO ${quoted(previous)}`);
   }

@@ -11,9 +11,8 @@ const named = {
 const count = z.int().min(0);
 
 /**
- * One part of an application's data and how far it was captured. "Not attempted", "attempted and failed" and
- * "attempted, outcome unknown" are different facts. `items` is `null` when the number is unknown; it is never 0
- * instead.
+ * One part of an application's data, and how far it was captured. "Not attempted", "attempted and failed" and
+ * "attempted, outcome unknown" are different facts. An unknown `items` is `null`, never 0.
  */
 export const partSchema = z.discriminatedUnion('state', [
   z.strictObject({ ...named, state: z.literal('complete'), items: count.nullable() }),
@@ -25,16 +24,16 @@ export const partSchema = z.discriminatedUnion('state', [
 
 export type Part = z.infer<typeof partSchema>;
 
-/** What the application says of its data: every part that there is, captured or not. */
+/** The application's report on its data: every part, whether captured or not. */
 export interface DumpReport {
   readonly parts: readonly Part[];
   /** `null` when the application cannot say. */
   readonly watermark: Watermark | null;
-  /** Whatever must ride along; nobody but the application reads it. */
+  /** Extra data stored with the bundle. Only the application reads it. */
   readonly appMeta: JsonObject;
 }
 
-/** Held to the same standard. */
+/** Like a dump report, it lists every part. */
 export interface LoadReport {
   readonly parts: readonly Part[];
 }
@@ -58,7 +57,7 @@ export const part = {
   skipped: (name: string, detail: string): Part => ({ name, optional: false, state: 'skipped', detail }),
   failed: (name: string, detail: string): Part => ({ name, optional: false, state: 'failed', detail }),
   unknown: (name: string, detail: string): Part => ({ name, optional: false, state: 'unknown', detail }),
-  /** The same part, that may be skipped. */
+  /** Marks a part as optional. */
   optional: (of: Part): Part => ({ ...of, optional: true }),
 } as const;
 
@@ -74,7 +73,7 @@ export const completenessSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('unknown'), because: z.string() }),
 ]);
 
-/** No part at all is what a dump that never ran looks like, so it is unknown and never complete. */
+/** A dump that never ran also has no parts, so an empty list is unknown and never complete. */
 export function completeness(parts: readonly Part[]): Completeness {
   if (parts.length === 0) return { kind: 'unknown', because: 'no part was declared' };
   const twice = parts.find(({ name }, index) => parts.findIndex((other) => other.name === name) !== index);
@@ -101,7 +100,7 @@ function partLine(one: Part): string {
   }
 }
 
-/** Refuses anything but a whole report, with a line for each part. */
+/** Refuses anything but a complete report, with a line for each part. */
 export function requireComplete(parts: readonly Part[]): Outcome<void> {
   const verdict = completeness(parts);
   if (verdict.kind === 'complete') return ok(undefined);

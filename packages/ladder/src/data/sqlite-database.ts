@@ -4,7 +4,7 @@ import { backup, DatabaseSync } from 'node:sqlite';
 import { verdictOn } from '@idunn/kernel';
 import type { Watermark } from './watermark.ts';
 
-/** Which tables tell where the data stands. */
+/** The tables that give the watermark. */
 export interface SqliteWatermark {
   /** The column that moves with every write: a whole number, or a UTC instant as text. */
   readonly mark?: { readonly table: string; readonly column: string };
@@ -12,13 +12,13 @@ export interface SqliteWatermark {
   readonly count: readonly string[];
 }
 
-/** One step: a writer that never rests cannot make the copy begin again and again. */
+/** Copy in one step, so that a busy writer cannot keep restarting the copy. */
 const ALL_PAGES = 2_147_483_647;
 
 /** How long one statement waits for another connection. */
 export const BUSY_TIMEOUT_MS = 5_000;
 
-/** Reads a database that is there, and leaves it as it is. */
+/** Opens an existing database read-only. */
 export function reading<T>(file: string, read: (database: DatabaseSync) => T): T {
   const database = new DatabaseSync(file, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
   try {
@@ -28,7 +28,7 @@ export function reading<T>(file: string, read: (database: DatabaseSync) => T): T
   }
 }
 
-/** Copies a whole database, into one that is there in one transaction. */
+/** Copies a whole database. An existing destination is replaced in one transaction. */
 export async function copyDatabase(from: string, to: string): Promise<void> {
   const source = new DatabaseSync(from, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
   try {
@@ -39,8 +39,8 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
 }
 
 /**
- * Replaces what a database holds by what another holds, in one transaction. SQLite cannot change the size of the pages
- * of one in WAL mode: that one leaves the mode before and takes it again afterwards.
+ * Replaces one database's content with another's, in one transaction. SQLite cannot change the page size in WAL mode,
+ * so in that case the destination leaves WAL mode and re-enters it afterwards.
  */
 export async function replaceDatabase(from: string, to: string): Promise<void> {
   const pragma = (file: string, name: string): unknown =>
@@ -64,14 +64,14 @@ function setJournal(file: string, mode: 'DELETE' | 'WAL'): void {
   }
 }
 
-/** What is wrong with the structure of its file; `null` when nothing. Throws for a file that is no database. */
+/** Describes structural damage to the file, or returns `null`. Throws if the file is not a database. */
 export function damageOf(database: DatabaseSync): string | null {
   database.exec('PRAGMA schema_version');
   const verdict = verdictOn(database, 'quick');
   return verdict.kind === 'damaged' ? verdict.because : null;
 }
 
-/** Where the data stands, by the tables that the application names. */
+/** Reads the watermark from the tables that the application names. */
 export function watermarkOf(database: DatabaseSync, { mark, count }: SqliteWatermark): Watermark {
   const one = (statement: string): unknown => database.prepare(statement).get()?.['value'];
   const newest = mark && one(`SELECT CAST(max(${quoted(mark.column)}) AS TEXT) AS value FROM ${quoted(mark.table)}`);

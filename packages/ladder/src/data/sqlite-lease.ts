@@ -3,9 +3,9 @@ import { DatabaseSync } from 'node:sqlite';
 import { reading } from './sqlite-database.ts';
 
 /**
- * A copy carries the write lease of where it comes from. Before anybody can open it, the row becomes that of the slot
- * it goes to, under the next epoch and held by nobody (I1): whoever was granted before is refused, and the authority
- * of the slot grants anew. A slot that has no row gets none.
+ * A copy carries its source's write lease. Before any process can open it, the row is replaced with the destination
+ * slot's, under the next epoch and with no holder (I1). Earlier grants are then refused, and the slot's authority
+ * grants again. A slot that has no row gets none.
  */
 export function keepLease(copy: string, file: string): void {
   const database = new DatabaseSync(copy);

@@ -29,7 +29,7 @@ export interface SqliteOptions {
   readonly standing: AppControl;
   /** Without it the watermark is unknown, and everything that would discard asks for confirmation. */
   readonly watermark?: SqliteWatermark;
-  /** What a copy must not do, by what it is called: the statements are run once over a loaded copy, all or none. */
+  /** Named statements that remove a copy's outside effects. They run once on a loaded copy, in one transaction. */
   readonly neutralise?: readonly { readonly what: string; readonly statement: string }[];
 }
 
@@ -110,7 +110,7 @@ export function sqliteData(options: SqliteOptions): AppData {
           const changes = (): number => Number(database.prepare('SELECT total_changes() AS n').get()?.['n']);
           const done = (options.neutralise ?? []).map(({ what, statement }) => {
             const before = changes();
-            // A prepared statement would be the first one of the line; what comes behind it would never be run.
+            // Use `exec`: a prepared statement would run only the first statement of the text.
             database.exec(statement);
             return `${what}: ${changes() - before} rows`;
           });
@@ -124,7 +124,7 @@ export function sqliteData(options: SqliteOptions): AppData {
   };
 }
 
-/** Faults of SQLite as answers: what was there stays. */
+/** Turns SQLite errors into refusals. The existing data is unchanged. */
 async function answered<T>(file: string, work: () => Promise<Outcome<T>> | Outcome<T>): Promise<Outcome<T>> {
   try {
     return await work();

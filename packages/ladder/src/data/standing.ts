@@ -4,9 +4,9 @@ import type { Slot } from '../ladder/model.ts';
 import { type AppData, quiesced } from './app-data.ts';
 import { entitled } from './entitled.ts';
 
-/** How an application is made to stand still and started again. Only the application knows. */
+/** How to stop an application and start it again. Only the application knows. */
 export interface AppControl {
-  /** Answers when nothing writes any more, with whatever `start` needs. */
+  /** Resolves once nothing writes any more, with whatever `start` needs. */
   stop(clearance: Clearance, slot: Slot): Promise<Outcome<Json>>;
   start(clearance: Clearance, slot: Slot, token: Json): Promise<Outcome<void>>;
 }
@@ -14,7 +14,7 @@ export interface AppControl {
 /** For slots in which nothing runs. */
 export const NOTHING_RUNS: AppControl = { stop: async () => ok(null), start: async () => ok(undefined) };
 
-/** `quiesce` and `resume` of an application's data by its own `stop` and `start`. */
+/** Implements `quiesce` and `resume` with the application's own `stop` and `start`. */
 export function standing(of: AppControl): Pick<AppData, 'quiesce' | 'resume'> {
   return {
     async quiesce(clearance, slot) {

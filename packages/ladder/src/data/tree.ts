@@ -8,9 +8,9 @@ import { walk } from '../bundle/walk.ts';
 // Copies and exchanges whole trees. A file system that can share blocks shares them.
 
 export interface Copied {
-  /** Files that were copied as they were before and after. */
+  /** Files that did not change while they were copied. */
   readonly files: number;
-  /** Files that went or changed while they were copied. */
+  /** Files that disappeared or changed while they were copied. */
   readonly changed: readonly string[];
 }
 
@@ -56,8 +56,8 @@ async function copyStable(from: string, to: string, size: number, mtimeMs: numbe
 }
 
 /**
- * Puts the tree at `incoming` in the place of the one at `place`, which is kept beside it as `previous`. A crash in
- * between leaves one of the two; `settle` puts the old one back.
+ * Replaces the tree at `place` with the one at `incoming`, and keeps the old one as `previous`. A crash in between
+ * leaves one of the two, and `settle` restores the old one.
  */
 export async function exchange(incoming: string, place: string, previous: string): Promise<void> {
   await removeTree(previous);
@@ -72,7 +72,7 @@ export async function exchange(incoming: string, place: string, previous: string
   await syncToDisk(dirname(place));
 }
 
-/** Ends an exchange that a crash interrupted: with nothing in the place, what was there before is put back. */
+/** Recovers from an exchange that a crash interrupted: if `place` is missing, restores `previous`. */
 export async function settle(place: string, previous: string): Promise<void> {
   if (!(await exists(place)) && (await exists(previous))) await rename(previous, place);
 }

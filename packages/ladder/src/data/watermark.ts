@@ -2,8 +2,8 @@ import type { Evidence } from '@idunn/kernel';
 import { z } from 'zod';
 
 /**
- * Where data stands, on two clocks. The mark moves with every write and never with a deletion; the magnitudes go down
- * with deletions. Either is `null` when the application cannot tell.
+ * Two measures of how current data is. The mark advances with every write, but never with a deletion. The magnitudes
+ * fall with deletions. Either is `null` if the application cannot provide it.
  */
 export interface Watermark {
   /** A whole number, or a UTC instant such as `2026-11-30T01:11:00.5Z`. */
@@ -21,11 +21,11 @@ export const watermarkSchema = z.strictObject({
 export type Discard =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'newer-writes'; readonly bundle: string; readonly target: string }
-  /** Deletions that were made since: the rows would be there again. */
+  /** Rows were deleted since the bundle was made, and loading would bring them back. */
   | { readonly kind: 'removed-rows'; readonly buckets: readonly string[] }
   | { readonly kind: 'unknown'; readonly because: string };
 
-/** Everything but a proven nothing is for a person to confirm. */
+/** The user must confirm unless it is proven that nothing is lost. */
 export const requiresConfirmation = (discard: Discard): boolean => discard.kind !== 'nothing';
 
 /**
@@ -38,7 +38,7 @@ export function wouldDiscard(bundle: Watermark | null, target: Evidence<Watermar
   if (bundle === null) return unknown('the bundle has no watermark');
   const byMark = discardByMark(bundle.mark, target.value.mark);
   const byMagnitude = discardByMagnitude(bundle.magnitude, target.value.magnitude);
-  // What is certain is said before what is unknown, and both before nothing.
+  // A certain loss takes priority over `unknown`, and both over `nothing`.
   for (const kind of ['newer-writes', 'removed-rows', 'unknown'] as const) {
     const found = [byMark, byMagnitude].find((one) => one.kind === kind);
     if (found !== undefined) return found;

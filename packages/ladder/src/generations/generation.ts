@@ -3,7 +3,7 @@ import { generationName, generationTimeMs } from '../ladder/generation-name.ts';
 import { basesOf } from '../ladder/identity.ts';
 import type { Slot } from '../ladder/model.ts';
 
-/** One of a slot's namespaces that live beside each other, named after the UTC minute in which it was made. */
+/** One of a slot's coexisting namespaces, named after the UTC minute of its creation. */
 export interface Generation {
   readonly slot: string;
   readonly namespace: string;
@@ -12,8 +12,8 @@ export interface Generation {
 }
 
 /**
- * Names a new generation of a slot: `<slot>-YYYYMMDD-HHMM`, in UTC. Refused when `existing` has the name already: a
- * second generation in the same minute would be put into the first one.
+ * Names a new generation of a slot: `<slot>-YYYYMMDD-HHMM`, in UTC. Refused if `existing` already has the name, because
+ * a second generation in the same minute would be deployed into the first.
  */
 export function newGeneration(slot: Slot, atMs: number, existing: readonly string[]): Outcome<Generation> {
   const namespace = generationName(slot.name, atMs);

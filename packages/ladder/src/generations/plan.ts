@@ -5,7 +5,7 @@ import type { HostRoute } from '../operations/port.ts';
 
 /** One step of a plan. A plan is a value: it is printed, or it is carried out, and making it touches nothing. */
 export type PlanStep =
-  /** Goes on only when none of the hosts leads to the namespace. */
+  /** Continues only if none of the hosts routes to the namespace. */
   | { readonly kind: 'require-unrouted'; readonly namespace: string; readonly hosts: readonly string[] }
   | { readonly kind: 'sleep'; readonly namespace: string }
   /** Ends when everything in the namespace is ready. */
@@ -15,7 +15,7 @@ export type PlanStep =
   /** A phase of raising that the caller carries out. */
   | { readonly kind: 'raise'; readonly namespace: string; readonly phase: RaisePhase };
 
-/** Puts a namespace to sleep, once it was seen that no host of the slot leads there. */
+/** Puts a namespace to sleep, after checking that no host of the slot routes to it. */
 export function sleepPlan(slot: Slot, namespace: string): Outcome<readonly PlanStep[]> {
   if (!ownsNamespace(slot, namespace)) return refused(foreign(slot, namespace));
   return ok([
@@ -29,16 +29,16 @@ export function wakePlan(slot: Slot, namespace: string): Outcome<readonly PlanSt
 }
 
 export interface Switch {
-  /** Where the host leads now; `null` when nowhere. */
+  /** The namespace that the host routes to now, or `null`. */
   readonly from: string | null;
   readonly to: string;
   readonly route: HostRoute;
 }
 
 /**
- * Moves a host of the slot from one of its namespaces to another. The order is the contract: the new one is awake
- * before the host leads there, and the old route goes only once the new one is there. The old namespace stays awake,
- * so that switching back takes as little as switching over.
+ * Moves one of the slot's hosts from one namespace to another. The order is guaranteed: the new namespace is awake
+ * before the host routes to it, and the old route is dropped only once the new one exists. The old namespace stays
+ * awake, so that switching back is just as fast.
  */
 export function switchPlan(slot: Slot, { from, to, route }: Switch): Outcome<readonly PlanStep[]> {
   for (const namespace of from === null ? [to] : [from, to]) {
@@ -56,8 +56,8 @@ export function switchPlan(slot: Slot, { from, to, route }: Switch): Outcome<rea
 }
 
 /**
- * The phases in which a generation is raised. Certificates come early because that step can refuse, and a refusal is
- * cheap while the namespace is empty. Until the host is switched nobody saw a failure; afterwards it is an outage.
+ * The phases of raising a generation. Certificates come early because that step can refuse, and a refusal is cheap
+ * while the namespace is empty. A failure is invisible before the host is switched, and an outage after it.
  */
 export const RAISE_PHASES = ['access', 'namespace', 'tls', 'storage', 'secrets', 'release', 'data'] as const;
 export type RaisePhase = (typeof RAISE_PHASES)[number];

@@ -6,13 +6,13 @@ import { type PlanStep, renderPlan } from './plan.ts';
 /** How long one step may take. */
 export interface RunOptions {
   readonly stepDeadlineMs: number;
-  /** Told before each step that changes something. */
+  /** Called before each step that changes something. */
   readonly progress?: (step: PlanStep, index: number) => void;
 }
 
 /**
- * Carries a plan out in its order and stops at the first step that is refused; the refusal says which steps were done.
- * `raise` steps are the caller's own and end the run with a refusal. Give it guarded operations.
+ * Runs a plan in order and stops at the first refused step. The refusal lists the steps that were done. The caller must
+ * perform `raise` steps itself: here they end the run with a refusal. Pass guarded operations.
  */
 export async function runPlan(
   operations: ReleaseOperations,
@@ -57,7 +57,9 @@ async function carryOut(
   }
 }
 
-/** An empty namespace is awake at once: that is no sign that anything would answer there (I10). */
+/**
+ * Refuses an empty namespace. It counts as awake at once, which does not show that anything would answer there (I10).
+ */
 async function routeHost(
   operations: ReleaseOperations,
   clearance: Clearance,
@@ -69,7 +71,7 @@ async function routeHost(
   return refused(refusal('generation-empty', `Nothing runs in ${namespace}: ${route.host} would have no backend.`));
 }
 
-/** A host that cannot be looked up may well lead there (I10). */
+/** A host that cannot be looked up might route to the namespace (I10). */
 async function requireUnrouted(
   operations: ReleaseOperations,
   { namespace, hosts }: PlanStep & { readonly kind: 'require-unrouted' },

@@ -12,8 +12,8 @@ let mint: (slot: Slot) => Clearance;
 let slotOf: (value: unknown) => Slot | null;
 
 /**
- * The guard's word that one slot may be changed. Every operation that changes something takes one, and only the guard
- * can make one: the private field is a brand to the compiler, and is looked for again when the clearance is used.
+ * The guard's permission to change one slot. Every operation that changes something takes one, and only the guard can
+ * create one. The private field is a brand for the compiler, and is checked again when the clearance is used.
  */
 export class Clearance {
   readonly #slot: Slot;
@@ -35,7 +35,7 @@ export class Clearance {
   }
 }
 
-/** Judges a reference without making anything of it: which slot it means, or why it may not be changed. Pure. */
+/** Returns the slot that a reference means, or why it may not be changed. It creates no clearance. Pure. */
 export function judge(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): Outcome<Slot> {
   const resolution = registry.resolve(ref);
   if (resolution.kind === 'unknown') return refused(unknownTarget(registry, ref));
@@ -50,20 +50,20 @@ export function judge(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): 
   return refused(refusal('guard-key-missing', reason, { remedy, detail: about(ref, registry.notesOn(slot)) }));
 }
 
-/** Who edits the ladder file could take the guard away unseen, so it is no guard yet. */
+/** Anyone who edits the ladder file could remove the guard unnoticed, so that file alone is not enough. */
 function noFloor({ name }: Slot, floorless: Floorless): Refusal {
   const reason = `${name} is guarded by ${floorless.ladder} alone: one edit of that file would take the guard away.`;
   const remedy = `Keep what it guards where that file does not reach: ${floorCommand(floorless)}`;
   return refusal('guard-floor-missing', reason, { remedy });
 }
 
-/** The one way to a clearance: through the judgement. */
+/** The only way to get a clearance. It always goes through `judge`. */
 export function clear(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): Outcome<Clearance> {
   const judged = judge(registry, keys, ref);
   return judged.ok ? ok(mint(judged.value)) : judged;
 }
 
-/** What every use of a clearance asks first. The value is looked at, not its type: a cast makes no clearance. */
+/** The first check in every use of a clearance. It inspects the value, not the type, so a cast cannot forge one. */
 export function requireCovers(clearance: Clearance, namespace: string): Outcome<Slot> {
   const slot = slotOf(clearance);
   if (slot === null) {
@@ -75,8 +75,8 @@ export function requireCovers(clearance: Clearance, namespace: string): Outcome<
 }
 
 /**
- * The same for a slot as an application is given it: it must be the slot that was cleared, not only stand in its
- * place.
+ * Like `requireCovers`, for a slot passed to an application. It must be the slot that was cleared, not just have its
+ * namespace.
  */
 export function requireSlot(clearance: Clearance, { name, namespace }: Slot): Outcome<Slot> {
   const covered = requireCovers(clearance, namespace);
@@ -87,7 +87,9 @@ export function requireSlot(clearance: Clearance, { name, namespace }: Slot): Ou
 /** Whether the clearance is genuine and covers the namespace. */
 export const covers = (clearance: Clearance, namespace: string): boolean => requireCovers(clearance, namespace).ok;
 
-/** What is not known is treated as guarded, whatever keys there are: a tool that acts on any text acts on a typo. */
+/**
+ * An unknown target is treated as guarded, whatever keys are given. A tool that accepts any text would act on a typo.
+ */
 export function unknownTarget(registry: SlotRegistry, ref: TargetRef): Refusal {
   const { kind, text } = shown(ref);
   const names = registry.ladder.slots.map(({ name }) => name).join(', ');

@@ -10,7 +10,7 @@ import type { GuardKeys } from './keys.ts';
 export interface GuardOptions {
   readonly registry: SlotRegistry;
   readonly keys: GuardKeys;
-  /** Where every clearance, granted or refused, is written down. */
+  /** Where every clearance, granted or refused, is recorded. */
   readonly auditing: Auditing;
 }
 
@@ -23,7 +23,7 @@ export interface Move {
 
 /** A move that was cleared. */
 export interface ClearedMove extends Move {
-  /** For the slot that the move changes: the one that it leads to. */
+  /** The clearance for the move's destination, which is the slot that it changes. */
   readonly clearance: Clearance;
 }
 
@@ -32,30 +32,30 @@ export interface MoveOptions {
 }
 
 /**
- * The guard. Each answer is written to the audit trail before it is given; a clearance that cannot be written down is
+ * The guard. Each decision is written to the audit trail before it is returned. A clearance that cannot be recorded is
  * refused.
  */
 export interface Guard {
-  /** Leave to change one slot and its generations. */
+  /** Requests permission to change one slot and its generations. */
   clear(ref: TargetRef): Promise<Outcome<Clearance>>;
-  /** Leave to change each of several, or none. */
+  /** Requests permission to change several slots: all or none. */
   clearAll(refs: readonly TargetRef[]): Promise<Outcome<readonly Clearance[]>>;
-  /** Leave to move code up into `to`. */
+  /** Requests permission to move code up into `to`. */
   clearPromotion(from: TargetRef, to: TargetRef, options?: MoveOptions): Promise<Outcome<ClearedMove>>;
-  /** Leave to copy data down into `to`. */
+  /** Requests permission to copy data down into `to`. */
   clearDataFlow(from: TargetRef, to: TargetRef, options?: MoveOptions): Promise<Outcome<ClearedMove>>;
-  /** What `clear` would answer. Writes nothing and gives no clearance: for a dry run. */
+  /** What `clear` would decide, for a dry run. It writes nothing and gives no clearance. */
   preview(ref: TargetRef): Outcome<Slot>;
-  /** Whether the ladder allows the move, whatever keys there are. Writes nothing and gives no clearance. */
+  /** Whether the ladder allows the move, regardless of keys. It writes nothing and gives no clearance. */
   previewMove(what: 'code' | 'data', from: TargetRef, to: TargetRef, options?: MoveOptions): Outcome<Move>;
-  /** Leave to look at a slot, guarded ones included. What is unknown is refused. */
+  /** Resolves a slot for reading, even a guarded one. An unknown slot is refused. */
   look(ref: TargetRef): Outcome<Slot>;
-  /** For commands that only read: what is unknown is let through, as `null`. It can give no clearance. */
+  /** For read-only commands: an unknown slot gives `null` instead of a refusal. It cannot give a clearance. */
   allowUnknown(): { look(ref: TargetRef): Slot | null };
 }
 
 export function createGuard({ registry, keys, auditing }: GuardOptions): Guard {
-  /** The answer, once it is written down. */
+  /** Records the decision, then returns it. */
   const told = async <T>(what: string, answer: Outcome<T>, target: string, detail: JsonObject): Promise<Outcome<T>> => {
     const more: JsonObject = answer.ok
       ? detail

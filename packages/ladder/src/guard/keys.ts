@@ -1,6 +1,6 @@
-/** The first key: said on the command line, for this one command. */
+/** The first key: a command-line flag, for this one command. */
 export const GUARD_FLAG = '--allow-guarded';
-/** The second key: `1` in the environment, and nothing else. */
+/** The second key: an environment variable that must be exactly `1`. */
 export const GUARD_VARIABLE = 'IDUNN_ALLOW_GUARDED';
 
 /**
@@ -14,7 +14,7 @@ export interface GuardKeys {
 /** No key at all. */
 export const NO_KEYS: GuardKeys = { allowGuarded: false, environment: {} };
 
-/** The keys that are missing. A left-over `0`, `true` or `1 ` is no key. */
+/** The keys that are missing. A leftover `0`, `true` or `1 ` does not count. */
 export function missingKeys({ allowGuarded, environment }: GuardKeys): readonly string[] {
   return [
     ...(allowGuarded ? [] : [GUARD_FLAG]),

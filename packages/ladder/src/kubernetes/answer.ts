@@ -22,17 +22,20 @@ export interface OwnedField {
   readonly manager: string;
 }
 
-/** What came of a request, sorted by what can be done about it. */
+/** The result of a request, classified by what the caller can do about it. */
 export type Asked =
   | { readonly kind: 'object'; readonly body: unknown }
   | { readonly kind: 'absent' }
   /** The object changed since it was read, or another manager owns what would be set. */
   | { readonly kind: 'conflict'; readonly refusal: Refusal; readonly owned: readonly OwnedField[] }
-  /** The version or the continuation that was named is too old: read anew. */
+  /** The resource version or continue token is too old, so read again. */
   | { readonly kind: 'expired' }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Asks, and sorts what came of it; a lost answer is a refusal that says that nothing is known (F8). */
+/**
+ * Sends a request and classifies the result. A lost response is a refusal which states that the outcome is unknown
+ * (F8).
+ */
 export async function ask(api: KubeApi, request: KubeRequest): Promise<Asked> {
   let answer: KubeAnswer;
   try {
@@ -77,10 +80,10 @@ function sort(request: KubeRequest, { status, body }: KubeAnswer): Asked {
   }
 }
 
-/** How a server begins to say, with status 500, that what was to be applied does not fit its schema. */
+/** The start of the server's status 500 message for an applied object that does not fit its schema. */
 const MISFIT = /^failed to (?:create typed patch|convert new) object /;
 
-/** F30: what a server says of a Secret that it does not take may quote the values of it. */
+/** The server's message about a rejected Secret may quote its values (F30). */
 const mayQuote = ({ path }: KubeRequest, status: number): boolean =>
   !/\/secrets(?:\/|$)/.test(path) || [401, 403, 404, 409, 410].includes(status);
 
@@ -90,7 +93,7 @@ function withoutValues(status: number, said: z.infer<typeof statusSchema> | unde
   return [`status ${status}`, said?.reason ?? '', ...fields, misfit].filter((word) => word !== '').join(', ');
 }
 
-/** A read or a change whose object must be there and whose answer must fit. */
+/** Parses the result of a read or a change. The object must exist and match the shape. */
 export function objectOf<T>(asked: Asked, shape: z.ZodType<T>, what: string): Outcome<T> {
   switch (asked.kind) {
     case 'object': {

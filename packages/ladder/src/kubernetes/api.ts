@@ -16,16 +16,18 @@ export interface KubeAnswer {
 }
 
 export interface KubeWatch {
-  /** Resolves when the server or the network ended it, with why; never rejects. */
+  /** Resolves with the reason when the server or the network ends the watch. Never rejects. */
   readonly ended: Promise<string>;
   stop(): void;
 }
 
-/** The wire to one cluster. Everything above it is about Kubernetes' meaning, not about connections and credentials. */
+/**
+ * The transport to one cluster. Code above it deals with Kubernetes semantics, not with connections and credentials.
+ */
 export interface KubeApi {
-  /** Where the cluster is, without credentials: for people. */
+  /** The cluster's address for display, without credentials. */
   readonly server: string;
-  /** Rejects only when no answer was had: nothing is known then about what the server did (F8). */
+  /** Rejects only if no response arrived. It is then unknown what the server did (F8). */
   request(request: KubeRequest): Promise<KubeAnswer>;
   /** Calls `heard` for each event; `type` is `ADDED`, `MODIFIED`, `DELETED`, `BOOKMARK` or `ERROR`. */
   watch(

@@ -15,8 +15,8 @@ export interface RolloutPorts {
 }
 
 /**
- * Follows one workload by list and watch until `settled` answers or the deadline passes. Each watch goes on from the
- * version that was listed; one that ended, or whose version is too old (410), begins with a new listing.
+ * Follows one workload by list and watch until its rollout ends or the deadline passes. Each watch continues from the
+ * listed version. If a watch ends or its version is too old (410), it lists again.
  */
 export async function awaitRollout(
   { api, clock, timers }: RolloutPorts,
@@ -57,7 +57,7 @@ async function follow(
   const only = { fieldSelector: `metadata.name=${ref.name}` };
   const listed = await listAll(api, path, workloadSchema, only);
   if (!listed.ok) {
-    // A right that is missing does not come back by waiting; a server that is away does.
+    // Waiting does not fix a missing permission, but an unreachable server may come back.
     return listed.refusal.code === 'cluster-access-refused'
       ? { kind: 'failed', because: listed.refusal.reason }
       : 'again';

@@ -3,8 +3,8 @@ import { type Asked, ask } from './answer.ts';
 import type { KubeApi, PatchType } from './api.ts';
 
 /**
- * Who changes fields, as the cluster records it. An apply takes back what its manager set before and sets no more, so
- * that whoever sets a part of an object does it under a name of its own.
+ * The field managers that the cluster records. An apply removes fields that its manager set before and now omits, so
+ * each part of an object is set under its own manager name.
  */
 export const MANAGERS = {
   manifests: 'idunn-ladder-manifests',
@@ -15,7 +15,7 @@ export const MANAGERS = {
 type Manager = (typeof MANAGERS)[keyof typeof MANAGERS];
 
 const isOurs = (manager: string): boolean => Object.values<string>(MANAGERS).includes(manager);
-/** How often a change is made again over an object that changed meanwhile. */
+/** How many times a change is attempted on an object that keeps changing. */
 const ATTEMPTS = 5;
 
 /** `refuse`: a field that another manager owns is left alone. `take`: it becomes ours. */
@@ -41,16 +41,16 @@ export async function applyFields(
       body: { type: 'application/apply-patch+yaml', value: fields },
     });
   const asked = await apply(options.conflicts === 'take');
-  // What another part of ours set last gives way: the later word is the one that was cleared.
+  // Force a conflict with another of our own managers: the later change is the one that was cleared.
   const ours =
     asked.kind === 'conflict' && asked.owned.length > 0 && asked.owned.every(({ manager }) => isOurs(manager));
   return ours ? apply(true) : asked;
 }
 
 /**
- * Reads, decides and patches, again over a newer object as often as somebody else was faster. `change` answers the
- * merge patch for what was read, `null` when nothing is left to do; it carries the version that was read, so that
- * nobody's change is overwritten unseen.
+ * Reads, decides and patches, and retries if another writer was first. `change` returns the merge patch for the object,
+ * or `null` if nothing is left to do. The patch carries the version that was read, so it never overwrites an unseen
+ * change.
  */
 export async function patchOver<T extends { readonly metadata: { readonly resourceVersion: string } }>(
   api: KubeApi,
@@ -85,7 +85,7 @@ function withVersion(patch: object, resourceVersion: string): object {
   return { ...patch, metadata: { ...metadata, resourceVersion } };
 }
 
-/** A change that was asked for, as an outcome. */
+/** Converts the result of a change request to an outcome. */
 export function accepted(asked: Asked, what: string): Outcome<void> {
   switch (asked.kind) {
     case 'object':

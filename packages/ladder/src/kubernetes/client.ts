@@ -1,2 +1,2 @@
-/** What is used of the official client, and nothing else: a bundle leaves its thousand typed models out. */
+/** Only the used parts of the official client, so that a bundle omits its thousand typed models. */
 export { createConfiguration, HttpMethod, KubeConfig, RequestContext, Watch } from '@kubernetes/client-node';

@@ -8,9 +8,9 @@ import type { KubeAnswer, KubeApi, KubeRequest } from './api.ts';
 export interface ClusterOptions {
   /** A kubeconfig as text. */
   readonly kubeconfig: string;
-  /** Where the relative paths in it begin; the working directory when it is left out. */
+  /** The base for the kubeconfig's relative paths. Defaults to the working directory. */
   readonly directory?: string;
-  /** The context to use; the kubeconfig's own current one when it is left out. */
+  /** The context to use. Defaults to the kubeconfig's current context. */
   readonly context?: string;
   readonly timers: Timers;
   /** How long one answer may take. */
@@ -20,8 +20,8 @@ export interface ClusterOptions {
 const REQUEST_MS = 30_000;
 
 /**
- * Connects by a kubeconfig. The official client is loaded here and nowhere else: it does the certificates, tokens and
- * credential programs. Its typed models are passed by, because they drop the fields that they do not know.
+ * Connects with a kubeconfig. The official client is loaded only here, and handles certificates, tokens and credential
+ * programs. Its typed models are bypassed, because they drop unknown fields.
  */
 export async function connectCluster(options: ClusterOptions): Promise<Outcome<KubeApi>> {
   const loaded = await import('./client.ts').catch((error: unknown) => String(error));
@@ -94,7 +94,10 @@ function readConfig(config: KubeConfig, { kubeconfig, context, directory = '' }:
   return username + password === '' ? null : 'The kubeconfig has credentials in the URL of its server.';
 }
 
-/** The client passes `tokenFile` by, which names a token that is renewed; by another way it does read one anew. */
+/**
+ * The client ignores `tokenFile`, which names a token that gets renewed. Its `tokenFile` auth provider does reread the
+ * file, so use that.
+ */
 function withTokenFiles(users: readonly User[], kubeconfig: string, directory: string): User[] {
   const read = tokenFilesSchema.safeParse(parseDocument(kubeconfig).toJS());
   const files = new Map(read.data?.users.map(({ name, user }) => [name, user?.tokenFile]));
@@ -109,7 +112,7 @@ const tokenFilesSchema = z.object({
   users: z.array(z.object({ name: z.string(), user: z.object({ tokenFile: z.string().optional() }).nullish() })),
 });
 
-/** F30: the parser's own message shows the lines around the fault, and a kubeconfig has tokens there. */
+/** The parser's own message quotes the lines around the error, which may contain tokens (F30). */
 function whyUnreadable(error: unknown): string {
   if (!(error instanceof Error)) return 'it is no kubeconfig';
   if (!('reason' in error && typeof error.reason === 'string')) return error.message;
@@ -121,7 +124,7 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // A proxy in between answers in HTML; its status tells what there is to tell.
+    // A proxy may respond with HTML. The status is then enough.
     return null;
   }
 }

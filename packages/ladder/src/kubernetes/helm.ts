@@ -17,7 +17,7 @@ import type { InstalledChart } from '../operations/port.ts';
 import type { KubeApi } from './api.ts';
 import { listAll } from './list.ts';
 
-/** A release that is larger unpacked is no release of Helm's. */
+/** The limit on the unpacked size. No real Helm release is larger. */
 const UNPACKED_LIMIT = 64 * 1_048_576;
 
 const secretSchema = z.object({
@@ -36,8 +36,7 @@ const releaseSchema = z.object({
 export type StoredRelease = Omit<InstalledChart, 'chart'>;
 
 /**
- * The charts that are deployed in a namespace, as Helm itself keeps them there. One that cannot be read is no answer
- * about all of them.
+ * The charts deployed in a namespace, from Helm's own records there. If one cannot be read, the whole call is refused.
  */
 export async function installedCharts(api: KubeApi, namespace: string): Promise<Outcome<readonly InstalledChart[]>> {
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
@@ -57,8 +56,8 @@ export async function installedCharts(api: KubeApi, namespace: string): Promise<
 }
 
 /**
- * The values of the deployed release of one chart. Other charts' releases, and revisions that are not deployed, are
- * passed by. Two deployed releases of the chart are no answer.
+ * The values of one chart's deployed release. Other charts and undeployed revisions are ignored. Two deployed releases
+ * of the chart give `unknown`.
  */
 export async function storedReleaseValues(
   api: KubeApi,
@@ -75,7 +74,7 @@ export async function storedReleaseValues(
   return unknown(`${found.map(({ release }) => release).join(' and ')} in ${namespace} are both of chart ${chart}`);
 }
 
-/** A secret's value is base64; inside it Helm's own is base64 over gzip over JSON. */
+/** A secret's value is base64. Inside it, Helm stores JSON that is gzipped and base64-encoded again. */
 function unpack(data: string): z.infer<typeof releaseSchema> | null {
   try {
     const packed = Buffer.from(Buffer.from(data, 'base64').toString('latin1'), 'base64');
@@ -88,7 +87,9 @@ function unpack(data: string): z.infer<typeof releaseSchema> | null {
   }
 }
 
-/** Paths at which what is declared and what is stored differ, in order. Values are not told: they may be secret. */
+/**
+ * The sorted paths at which the declared and stored values differ. The values are omitted, because they may be secret.
+ */
 export function valueDrift(declared: JsonObject, stored: JsonObject): readonly string[] {
   return drift(declared, stored, '').toSorted();
 }
@@ -105,7 +106,7 @@ function drift(a: Json | undefined, b: Json | undefined, at: string): string[] {
 
 /** One chart in two namespaces. */
 export interface ChartDrift {
-  /** With the release, where a namespace has several of the chart. */
+  /** Includes the release name if a namespace has several releases of the chart. */
   readonly chart: string;
   /** The version on each side; `null` where the chart is not installed. */
   readonly from: string | null;
@@ -114,7 +115,7 @@ export interface ChartDrift {
   readonly values: readonly string[];
 }
 
-/** Charts of two namespaces side by side, by name. A release is called otherwise in each slot, as a rule. */
+/** Compares two namespaces' charts by chart name, because a release usually has a different name in each slot. */
 export function chartDrift(from: readonly InstalledChart[], to: readonly InstalledChart[]): readonly ChartDrift[] {
   const several = (chart: string): boolean =>
     [from, to].some((side) => side.filter((one) => one.chart === chart).length > 1);

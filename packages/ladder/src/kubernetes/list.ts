@@ -4,9 +4,9 @@ import { ask, objectOf } from './answer.ts';
 import type { KubeApi } from './api.ts';
 
 const PAGE = 250;
-/** Objects that one listing takes in. */
+/** The limit on objects in one listing. */
 const OBJECT_LIMIT = 20_000;
-/** How often a listing whose continuation expired begins again. */
+/** How many times a listing restarts after its continue token expires. */
 const RESTARTS = 3;
 
 const pageOf = <T extends z.ZodType>(item: T) =>
@@ -17,13 +17,13 @@ const pageOf = <T extends z.ZodType>(item: T) =>
 
 export interface KubeList<T> {
   readonly items: readonly T[];
-  /** From where a watch goes on. */
+  /** The version that a watch continues from. */
   readonly resourceVersion: string;
 }
 
 /**
- * Everything of one kind, page by page. A continuation that the server has let go (410) begins the listing anew: half
- * of one listing and half of another is no answer.
+ * Lists everything of one kind, page by page. An expired continue token (410) restarts the listing, because pages from
+ * two listings would be inconsistent.
  */
 export async function listAll<T extends z.ZodType>(
   api: KubeApi,

@@ -8,7 +8,7 @@ import { accepted, applyFields, type FieldConflicts, MANAGERS } from './change.t
 /** Objects that one apply takes. */
 const OBJECT_LIMIT = 1_000;
 
-/** Both become parts of a path, so that nothing in them may lead it elsewhere. */
+/** Both become parts of a URL path, so they must not be able to redirect it. */
 const apiVersion = z.string().regex(/^(?:[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?\/)?[a-z][a-z0-9]*$/);
 const objectName = z.string().regex(/^(?!\.{1,2}$)[^/%]{1,253}$/);
 
@@ -29,9 +29,9 @@ interface Placed {
 }
 
 /**
- * Applies rendered manifests by server-side apply, in their order. Everything is read, placed and tried by the server
- * itself without effect first, so that what it would refuse is refused before anything is changed. A server tries
- * nothing in a namespace that is not there: one that the manifests bring is made before the rest is tried.
+ * Applies rendered manifests in order, by server-side apply. All are first parsed, resolved and dry-run on the server,
+ * so that a refusal comes before any change. The server cannot dry-run in a missing namespace, so a namespace in the
+ * manifests is created first.
  */
 export async function applyManifests(
   api: KubeApi,
@@ -44,7 +44,7 @@ export async function applyManifests(
   const apply = async (some: readonly Placed[], dryRun: boolean): Promise<Outcome<void>> => {
     for (const { manifest, path } of some) {
       const asked = await applyFields(api, path, manifest, { manager: MANAGERS.manifests, conflicts, dryRun });
-      // An apply makes what is not there, so that nothing but the namespace can be absent.
+      // An apply creates a missing object, so only the namespace can be absent.
       const outcome = accepted(asked, `namespace ${namespace} for ${nameOf(manifest)}`);
       if (!outcome.ok) return outcome;
     }
@@ -93,7 +93,7 @@ async function place(
   return ok(placed);
 }
 
-/** A clearance is for one namespace: what lies in another, or in none, is not covered by it. */
+/** A clearance is for one namespace. It does not cover objects in another namespace, or cluster-wide ones. */
 function whyOutside(namespace: string, manifest: Manifest, namespaced: boolean): string | null {
   const { kind, metadata } = manifest;
   if (!namespaced) {
@@ -111,7 +111,7 @@ function readManifests(documents: readonly string[]): Outcome<readonly Manifest[
     for (const document of parseAllDocuments(text, { uniqueKeys: true, prettyErrors: false, lineCounter: lines })) {
       const [fault] = document.errors;
       if (fault !== undefined) {
-        // F30: the parser's own words quote the text, which may be that of a Secret.
+        // The parser's own message quotes the text, which may be a Secret (F30).
         const { line, col: column } = lines.linePos(fault.pos[0]);
         const why = fault.code + lookalikeAt(text, { line, column });
         return unusable(`Document ${index + 1} is not valid YAML at line ${line}, column ${column}: ${why}`);

@@ -14,9 +14,9 @@ export interface KubernetesOptions {
   readonly api: KubeApi;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** What happens to a field that another manager owns; `refuse` unless said. */
+  /** What happens to a field that another manager owns. Defaults to `refuse`. */
   readonly conflicts?: FieldConflicts;
-  /** The class of the ingresses that are made; the cluster's own default when it is left out. */
+  /** The class of the ingresses that are created. Defaults to the cluster's default class. */
   readonly ingressClass?: string;
 }
 

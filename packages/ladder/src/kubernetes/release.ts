@@ -43,7 +43,7 @@ export async function setImage(
   const fields = {
     apiVersion: 'apps/v1',
     kind: WORKLOAD_KINDS[kind].kind,
-    // The same object as was read: one that was deleted and made anew under the name is another one.
+    // Send the uid that was read: an object that was deleted and recreated under this name is a different one.
     metadata: { name, namespace: to.namespace, uid: workload.value.metadata.uid },
     spec: { template: { spec: { containers: [{ name: container.value.name, image: to.release }] } } },
   };

@@ -30,8 +30,8 @@ const namesHost = ({ spec }: Ingress, host: string): boolean =>
   spec.rules.some((rule) => rule.host?.toLowerCase() === host.toLowerCase());
 
 /**
- * The namespace whose ingress names the host. Two that do are no answer: which of them the controller follows is not
- * to be read from the API (I10).
+ * The namespace whose ingress names the host. If two do, the result is `unknown`, because the API does not show which
+ * one the controller follows (I10).
  */
 export async function hostOwner(api: KubeApi, host: string): Promise<Evidence<string>> {
   const listed = await listAll(api, `${INGRESSES}/ingresses`, ingressSchema);
@@ -44,7 +44,7 @@ export async function hostOwner(api: KubeApi, host: string): Promise<Evidence<st
   return owners.length === 1 ? seen(owner) : unknown(`${owners.join(' and ')} both have an ingress for ${host}`);
 }
 
-/** One ingress for one host, under a name that the host gives. */
+/** Applies one ingress for one host, with a name derived from the host. */
 export async function routeHost(
   api: KubeApi,
   { namespace, host, service, port, tls }: HostRoute & { readonly namespace: string },
@@ -75,8 +75,8 @@ export async function routeHost(
 }
 
 /**
- * Deletes the namespace's ingresses for the host that were made here. One that somebody else made is left, and refused
- * by name: it may carry more than this host.
+ * Deletes the namespace's ingresses for the host that the ladder created. An ingress created by others is kept and
+ * named in a refusal, because it may serve other hosts too.
  */
 export async function dropRoute(api: KubeApi, namespace: string, host: string): Promise<Outcome<void>> {
   const path = `${INGRESSES}/namespaces/${encodeURIComponent(namespace)}/ingresses`;

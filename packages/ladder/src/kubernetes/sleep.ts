@@ -6,7 +6,7 @@ import { patchOver } from './change.ts';
 import { listAll } from './list.ts';
 import { readWorkload, type WorkloadRef, workloadPath, workloadSchema, workloadsPath } from './workload.ts';
 
-/** Remembers, on the object itself, what it is woken to. */
+/** An annotation that stores the replica count to restore on waking. */
 export const AWAKE_REPLICAS = 'idunn.dev/awake-replicas';
 /** Marks a schedule that was suspended by a sleep, so that waking resumes only those. */
 export const AWAKE_SCHEDULE = 'idunn.dev/awake-schedule';
@@ -29,8 +29,8 @@ interface Place {
 }
 
 /**
- * Scales every deployment and stateful set to nothing and suspends every schedule, remembering what was. A daemon set
- * cannot be scaled: a namespace that has one is refused before anything is changed.
+ * Scales every deployment and stateful set to zero and suspends every schedule, remembering the previous values. A
+ * daemon set cannot be scaled, so a namespace that has one is refused before any change.
  */
 export async function sleepNamespace(waiting: RolloutPorts, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
   const { api } = waiting;
@@ -40,7 +40,7 @@ export async function sleepNamespace(waiting: RolloutPorts, { namespace, deadlin
     const names = daemons.value.items.map(({ metadata }) => `daemonset/${metadata.name}`).join(', ');
     return refused(refusal('workload-never-sleeps', `${namespace} has ${names}.`));
   }
-  // Schedules first: one that fires into a namespace half asleep would start what is being stopped.
+  // Suspend schedules first, or one could fire and start what is being stopped.
   const suspended = await eachSchedule(waiting, namespace, ({ spec }) =>
     spec.suspend ? null : { metadata: { annotations: { [AWAKE_SCHEDULE]: 'true' } }, spec: { suspend: true } },
   );

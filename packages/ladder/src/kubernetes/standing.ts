@@ -1,15 +1,15 @@
 import type { RolloutProgress } from '../operations/port.ts';
 import type { KubeWorkload, WorkloadRef } from './workload.ts';
 
-/** Where a rollout stands, by what the cluster's controller said of it. Pure. */
+/** A rollout's state, according to the cluster's controller. */
 export type RolloutStanding =
   | { readonly kind: 'ready' }
   | { readonly kind: 'going'; readonly progress: RolloutProgress }
   | { readonly kind: 'failed'; readonly because: string };
 
 /**
- * A workload is rolled out when its controller has seen this generation, every wanted replica is of the new template
- * and available, and none of the old is left. What the controller said of an older generation says nothing (I10).
+ * A workload is rolled out when its controller has seen this generation, every wanted replica has the new template and
+ * is available, and no old replica is left. A status from an older generation is ignored (I10).
  */
 export function standingOf(ref: WorkloadRef, { metadata, spec, status }: KubeWorkload): RolloutStanding {
   const daemon = ref.kind === 'daemonset';
@@ -41,8 +41,8 @@ export function standingOf(ref: WorkloadRef, { metadata, spec, status }: KubeWor
 }
 
 /**
- * When what is wanted was changed last, as the server keeps it for each manager; empty where it does not. A controller
- * leaves the condition of a rollout that timed out until the next one has made progress.
+ * When the spec was last changed, from the server's record for each manager. Empty if there is none. A controller keeps
+ * a timed-out rollout's condition until the next rollout has made progress.
  */
 const changedAt = ({ managedFields }: KubeWorkload['metadata']): string =>
   managedFields
@@ -52,7 +52,7 @@ const changedAt = ({ managedFields }: KubeWorkload['metadata']): string =>
 const availableOf = (ref: WorkloadRef, status: KubeWorkload['status']): number =>
   ref.kind === 'statefulset' ? Math.min(status.readyReplicas, status.availableReplicas) : status.availableReplicas;
 
-/** What makes the cluster never roll it out by itself. */
+/** Why the cluster would never roll out this workload by itself, or `null`. */
 function whatBars(ref: WorkloadRef, { paused, updateStrategy }: KubeWorkload['spec']): string | null {
   if (paused) return `the rollout of ${ref.kind}/${ref.name} is paused`;
   if (updateStrategy?.type === 'OnDelete') return `${ref.kind}/${ref.name} is updated only when its pods are deleted`;

@@ -4,10 +4,10 @@ import { cycleIn } from './graph.ts';
 import { basesOf, type Identity, identitiesOf } from './identity.ts';
 import type { Slot } from './model.ts';
 
-/** The way into the ladder document: keys and array indexes. */
+/** A path into the ladder document: keys and array indexes. */
 export type LadderPath = readonly (string | number)[];
 
-/** One thing that is wrong between the fields of a ladder. */
+/** One inconsistency between the fields of a ladder. */
 export interface LadderProblem {
   readonly code: Code;
   readonly path: LadderPath;
@@ -17,12 +17,12 @@ export interface LadderProblem {
   readonly related?: LadderPath;
 }
 
-/** Everything that is ambiguous, unguarded or circular in a ladder, from as much of each slot as is valid. */
+/** Finds everything ambiguous, unguarded or circular in a ladder, using the valid parts of each slot. */
 export function ladderProblems(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   return [...unguardedProduction(slots), ...ambiguities(slots), ...loseEdges(slots), ...circles(slots)];
 }
 
-/** Unguarded production is two declarations that cannot both be meant. */
+/** A production slot that is not guarded is a contradiction. */
 function unguardedProduction(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   return slots.flatMap((slot, index) =>
     slot.role === 'production' && slot.guarded === false
@@ -38,7 +38,7 @@ function unguardedProduction(slots: readonly Partial<Slot>[]): readonly LadderPr
   );
 }
 
-/** A text that means two slots, in any two of their fields. */
+/** Finds texts that identify two slots, in any of their fields. */
 function ambiguities(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   const claims = slots.flatMap((slot, index) => identitiesOf(slot).map((identity) => ({ ...identity, slot: index })));
   const firstOf = new Map<string, (typeof claims)[number]>();

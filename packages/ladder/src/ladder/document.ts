@@ -7,9 +7,9 @@ import type { LadderLocation } from './model.ts';
 /** A parsed ladder file that can say where each of its values is written. */
 export interface LadderDocument {
   readonly value: unknown;
-  /** Where the field is written; for an absent field the nearest value around it. */
+  /** Where the field is written. For an absent field, the nearest enclosing value. */
   place(path: LadderPath): LadderLocation;
-  /** What to add to a fault about a value: the character in it that only looks like the one that is meant. */
+  /** A hint to append to a fault about a value, naming a character that only looks like the intended one. */
   lookalike(path: LadderPath): string;
 }
 
@@ -52,7 +52,7 @@ export function readDocument(source: string | Uint8Array, file: string): LadderD
   return { value, place: (path) => placeAt(offset(path)), lookalike: (path) => lookalikeIn(written(value, path)) };
 }
 
-/** The word of the file at a path: the value, or the key where that is no word. */
+/** The text at a path: the value if it is a string, and otherwise the key. */
 function written(value: unknown, path: LadderPath): string {
   const at = path.reduce<unknown>((from, part) => (isRecord(from) ? from[part] : undefined), value);
   return typeof at === 'string' ? at : String(path.at(-1) ?? '');
@@ -70,7 +70,7 @@ function parsed(text: string, lineCounter: LineCounter) {
   }
 }
 
-/** Where the innermost part of the path that is there begins; a field begins at its key. */
+/** The offset of the deepest existing part of the path. A field begins at its key. */
 function offsetOf(root: unknown, path: LadderPath): number {
   let offset = isNode(root) ? (root.range?.[0] ?? 0) : 0;
   let node: unknown = root;

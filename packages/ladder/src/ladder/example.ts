@@ -1,4 +1,4 @@
-/** A ladder of nobody's environments, which shows every field. A test reads it, so it cannot drift from the parser. */
+/** A fictional ladder that shows every field. A test parses it, so it cannot drift from the parser. */
 export const EXAMPLE_LADDER = `apiVersion: idunn.ladder/v1
 meta:                          # facts of your own: carried, never read
   customer: Example Orchards

@@ -12,7 +12,7 @@ export interface LadderFault extends LadderLocation {
   readonly related?: LadderLocation;
 }
 
-/** At most so many faults are carried; the reason says how many there were. */
+/** The limit on faults in one refusal. The reason gives the total. */
 export const FAULT_LIMIT = 200;
 
 /** One refusal for all faults: their own code when they share it, else `configuration-invalid`. */
@@ -28,7 +28,7 @@ export function refusedFaults(faults: readonly LadderFault[]): Outcome<never> {
 
 const REMEDY = 'Correct each listed line of the ladder file; idunn ladder check reads it again.';
 
-/** The catalogue's remedies for these speak of other files. */
+/** The catalogue's remedies for these codes refer to other files. */
 const REMEDIES: Readonly<Partial<Record<Code, string>>> = {
   'unknown-field': 'Remove the field or correct its spelling; docs/ladder.md lists every field of a ladder file.',
   'production-unguarded': 'Say guarded: true, or give the slot the role that it really has.',

@@ -1,7 +1,9 @@
-/** Names and where each leads, in the order of their declaration. */
+/** Each name and its successors, in declaration order. */
 export type Edges = ReadonlyMap<string, readonly string[]>;
 
-/** The first circle that a walk in declared order meets, closed: `[a, b, a]`; `null` when there is none. */
+/**
+ * The first cycle found in declaration order, as a closed path such as `[a, b, a]`. Returns `null` if there is none.
+ */
 export function cycleIn(edges: Edges): readonly string[] | null {
   const done = new Set<string>();
   const path: string[] = [];
@@ -25,10 +27,7 @@ export function cycleIn(edges: Edges): readonly string[] | null {
   return null;
 }
 
-/**
- * A shortest way along the edges, both ends included; the one declared first among equals; `null` when none leads
- * there.
- */
+/** A shortest path, including both ends. Ties go to the edge declared first. Returns `null` if there is no path. */
 export function shortestPath(edges: Edges, from: string, to: string): readonly string[] | null {
   const cameFrom = new Map<string, string | null>([[from, null]]);
   for (const node of cameFrom.keys()) {
@@ -44,7 +43,7 @@ function backFrom(end: string, cameFrom: ReadonlyMap<string, string | null>): re
   return path;
 }
 
-/** How many edges the longest way to each name has. The graph has no circle. */
+/** The number of edges in the longest path to each name. The graph must be acyclic. */
 export function depths(edges: Edges): ReadonlyMap<string, number> {
   const before = new Map([...edges.keys()].map((node) => [node, [] as string[]]));
   for (const [node, nexts] of edges) for (const next of nexts) before.get(next)?.push(node);

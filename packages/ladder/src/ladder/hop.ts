@@ -5,10 +5,10 @@ import type { Ladder } from './model.ts';
 /** Whether one move between two slots is one that the ladder allows. */
 export type Hop =
   | { readonly kind: 'legal' }
-  /** The way leads there over other rungs. The only hop that may be made all the same. */
+  /** The path passes through other rungs. This is the only refused hop that can be overridden. */
   | { readonly kind: 'skips-rungs'; readonly skipped: readonly string[] }
   | { readonly kind: 'wrong-direction' }
-  /** No way leads from one to the other, in either direction. */
+  /** No path connects the two slots, in either direction. */
   | { readonly kind: 'not-on-ladder' }
   | { readonly kind: 'same-slot' }
   | { readonly kind: 'unknown-slot'; readonly slot: string };
@@ -29,12 +29,12 @@ export function checkDataFlow(ladder: Ladder, from: string, to: string): Hop {
   }
 }
 
-/** How far each slot is from the first rung: the longest way that leads to it. Computed, never declared. */
+/** Each slot's distance from the first rung, by the longest path. It is computed, never declared. */
 export const rank = (ladder: Ladder): ReadonlyMap<string, number> => depths(edgesOf(ladder));
 
 /**
- * What the hop allows. A skip passes only with `allowSkip`, and the rungs that it leaves out come back to be reported.
- * Nothing else can be overridden.
+ * Checks that the hop is allowed. A skip passes only with `allowSkip`, and the skipped rungs are returned for
+ * reporting. Nothing else can be overridden.
  */
 export function requireHop(
   hop: Hop,

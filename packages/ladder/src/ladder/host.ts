@@ -11,7 +11,7 @@ export function canonicalHost(text: string): string | null {
 /** The host of a URL of any scheme, in the same form. */
 export function canonicalHostOfUrl(url: string): string | null {
   const parsed = parsedUrl(url);
-  // A scheme that the standard does not know keeps its host as it was written.
+  // For a scheme that the standard does not know, the parser leaves the host as written.
   return parsed === null || parsed.hostname === '' ? null : canonicalHost(parsed.hostname);
 }
 
@@ -22,7 +22,7 @@ export function withoutCredentials(url: string): string {
   return `${parsed.protocol}//${parsed.host}${parsed.pathname}`;
 }
 
-/** The other of `example.test` and `www.example.test`. */
+/** Adds or removes the `www.` prefix. */
 export const wwwTwin = (host: string): string => (host.startsWith('www.') ? host.slice('www.'.length) : `www.${host}`);
 
 function hostOfUrl(url: string): string | null {

@@ -2,10 +2,10 @@ import { isOf } from './generation-name.ts';
 import { wwwTwin } from './host.ts';
 import type { Slot } from './model.ts';
 
-/** What identities are read from; a slot that is only partly valid has some of them. */
+/** The fields that identities come from. A partly valid slot has only some of them. */
 export type Identified = Partial<Pick<Slot, 'name' | 'namespace' | 'hosts' | 'guarded' | 'aliases'>>;
 
-/** The text of one identity of a slot, and the field it stands in. */
+/** The text of one identity of a slot, and the field that contains it. */
 export interface Identity {
   readonly text: string;
   readonly field: 'name' | 'namespace' | 'hosts' | 'aliases';
@@ -14,8 +14,8 @@ export interface Identity {
 }
 
 /**
- * Every text that means this slot and no other, whichever kind of reference it is given as. `www.` is folded for
- * guarded slots only: that can make the guard refuse more, never less.
+ * Every text that identifies this slot and no other, as any kind of reference. `www.` is folded only for guarded slots,
+ * which can make the guard refuse more but never less.
  */
 export function identitiesOf(slot: Identified): readonly Identity[] {
   return [

@@ -18,18 +18,21 @@ export interface LadderLocation {
 /** One environment. Fields are spelled as in the ladder file. */
 export interface Slot {
   readonly name: string;
-  /** Where the slot lives: a cluster's namespace, or the id of a fleet. */
+  /** Where the slot runs: a cluster's namespace, or the id of a fleet. */
   readonly namespace: string;
   /** Every host that belongs to the slot; one that no slot lists belongs to none. */
   readonly hosts: readonly string[];
   readonly role: Role;
-  /** Whether the guard protects it. Declared on its own: any role may be guarded, production must be. */
+  /**
+   * Whether the guard protects the slot. It is declared separately from the role: any role may be guarded, and
+   * production must be.
+   */
   readonly guarded: boolean;
   /** The slots that code may move to next. */
   readonly promotes_to: readonly string[];
-  /** The consumer's own facts: carried, never read. */
+  /** The consumer's own data. The ladder passes it through without reading it. */
   readonly meta?: JsonObject;
-  /** Names and namespaces that a baseline gave it and a configuration changed: they mean this slot all the same. */
+  /** Names and namespaces from a baseline that a configuration changed. They still identify this slot. */
   readonly aliases?: readonly string[];
   /** Where it was declared; absent for a slot that was declared in code. */
   readonly declaredAt?: LadderLocation;

@@ -35,7 +35,7 @@ export function parseLadder(source: string | Uint8Array, file: string): Outcome<
 
 type Valid<Fields extends Readonly<Record<string, z.ZodType>>> = { -readonly [K in keyof Fields]?: z.infer<Fields[K]> };
 
-/** Reads fields one by one and keeps every fault that it meets. */
+/** Reads fields one by one and collects every fault. */
 class Reader {
   readonly faults: LadderFault[] = [];
   readonly #document: LadderDocument;
@@ -58,7 +58,7 @@ class Reader {
     return { ...fields, ...(meta === undefined ? {} : { meta }), declaredAt: this.#document.place(path) };
   }
 
-  /** The fields that are valid, whatever is wrong with the others. */
+  /** Returns the valid fields, regardless of faults in the others. */
   fields<Fields extends Readonly<Record<string, z.ZodType>>>(
     base: LadderPath,
     value: Readonly<Record<string, unknown>>,
@@ -88,7 +88,7 @@ class Reader {
   }
 }
 
-/** A fault where a field of the document is written. */
+/** A fault located at a field of the document. */
 export const faultAt = (
   document: LadderDocument,
   path: LadderPath,

@@ -13,7 +13,7 @@ const bySpelling: ReadonlyMap<string, Role> = new Map(
   ),
 );
 
-/** The role that a declared spelling means, whatever its case; `null` for a word outside the vocabulary. */
+/** The role that a declared spelling means, ignoring case. Returns `null` for an unknown spelling. */
 export const roleOf = (spelling: string): Role | null => bySpelling.get(spelling.trim().toLowerCase()) ?? null;
 
 /** Every accepted spelling, for messages. */

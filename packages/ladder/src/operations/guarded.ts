@@ -4,12 +4,12 @@ import { type Clearance, requireCovers } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
 import type { Placed, ReleaseChanges, ReleaseOperations } from './port.ts';
 
-/** How a change that was begun can end in a fault of what carried it out. */
+/** The message of an error that a started change threw. */
 const faultOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /**
- * Carries one change out of what `covered` says: a clearance that was looked at. The intent is written down, then the
- * change is made, and its outcome is written down too. Nothing reaches `change` without all that comes before it.
+ * Performs one change, if `covered` (the result of a clearance check) allows it. It records the intent, makes the
+ * change, and records the outcome. `change` runs only if the check passed and the intent was recorded.
  */
 export async function guardedChange<T>(
   auditing: Auditing,
@@ -38,7 +38,7 @@ export async function guardedChange<T>(
   return outcome.ok && !told.ok ? told : outcome;
 }
 
-/** Operations whose every change asks for the clearance at run time as well, whatever the driver does about it. */
+/** Wraps operations so that every change also checks its clearance at run time, whatever the driver does. */
 export function guardedOperations(operations: ReleaseOperations, auditing: Auditing): ReleaseOperations {
   const guard =
     <Request extends Placed>(name: keyof ReleaseChanges, change: Change<Request>): Change<Request> =>

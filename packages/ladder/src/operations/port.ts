@@ -14,7 +14,10 @@ export interface Workload {
 export type ReleaseSource =
   /** Rendered manifests, each a document as text. */
   | { readonly kind: 'manifests'; readonly documents: readonly string[] }
-  /** A declaration of what should be running. It is carried and compared; applying it is refused with a remedy. */
+  /**
+   * A declaration of what should be running. It can be passed on and compared, but applying it is refused with a
+   * remedy.
+   */
   | { readonly kind: 'chart'; readonly chart: string; readonly release: string; readonly values: JsonObject }
   /** A build by its digest, with the signed export that carries its bytes. */
   | { readonly kind: 'build'; readonly build: Digest; readonly export: string };
@@ -25,11 +28,11 @@ export interface InstalledChart {
   readonly chartVersion: string;
   readonly release: string;
   readonly revision: number;
-  /** What the operator set, as `helm get values` tells it. May hold secrets. */
+  /** The values that the operator set, as `helm get values` shows them. They may contain secrets. */
   readonly values: JsonObject;
 }
 
-/** How a rollout stands. */
+/** The progress of a rollout. */
 export interface RolloutProgress {
   readonly workload: string;
   readonly updated: number;
@@ -54,18 +57,18 @@ export interface ReleaseReadings {
   /** What a workload runs now. */
   currentRelease(at: Placed & { readonly workload: string }): Promise<Evidence<string>>;
   workloads(at: Placed): Promise<Outcome<readonly Workload[]>>;
-  /** The charts of a namespace; left out where there are none. */
+  /** The charts in a namespace. Omitted by drivers that have no charts. */
   charts?(at: Placed): Promise<Outcome<readonly InstalledChart[]>>;
   /** Every namespace there is: generations are found among them. */
   namespaces(): Promise<Outcome<readonly string[]>>;
   /**
-   * What must be applied elsewhere before the release can run there, such as the bytes of a build; `null` where a
-   * release is fetched by its name.
+   * What must be applied elsewhere before the release can run there, such as a build's bytes. `null` if the release is
+   * fetched by name.
    */
   exported(
     at: Placed & { readonly workload: string; readonly release: string },
   ): Promise<Outcome<ReleaseSource | null>>;
-  /** The namespace that a host leads to. */
+  /** The namespace that a host routes to. */
   hostOwner(host: string): Promise<Evidence<string>>;
   /** Waits for a rollout until it ends or `deadlineMs` have passed. */
   awaitRollout(
@@ -74,22 +77,22 @@ export interface ReleaseReadings {
   ): Promise<RolloutEnd>;
 }
 
-/** What changes a slot. Each takes the clearance first, and answers when the change was accepted. */
+/** The operations that change a slot. Each takes the clearance first, and resolves when the change is accepted. */
 export interface ReleaseChanges {
   setRelease(
     clearance: Clearance,
     to: Placed & { readonly workload: string; readonly release: string },
   ): Promise<Outcome<void>>;
-  /** `workload` names the one thing that the source is for, where it is not the whole namespace. */
+  /** `workload` is set if the source is for one workload and not the whole namespace. */
   apply(
     clearance: Clearance,
     to: Placed & { readonly source: ReleaseSource; readonly workload?: string },
   ): Promise<Outcome<void>>;
-  /** Scales every workload to nothing and remembers how many there were. */
+  /** Scales every workload to zero and remembers its replica count. */
   sleep(clearance: Clearance, at: Placed & { readonly deadlineMs: number }): Promise<Outcome<void>>;
-  /** Scales every workload to what was remembered, and answers when all of them are ready. */
+  /** Scales every workload back to its remembered count, and resolves when all are ready. */
   wake(clearance: Clearance, at: Placed & { readonly deadlineMs: number }): Promise<Outcome<void>>;
-  /** Makes the host lead to a service of the namespace. */
+  /** Routes the host to a service in the namespace. */
   routeHost(clearance: Clearance, to: Placed & HostRoute): Promise<Outcome<void>>;
   /** Removes the namespace's own route for the host. */
   dropRoute(clearance: Clearance, at: Placed & { readonly host: string }): Promise<Outcome<void>>;
@@ -105,6 +108,6 @@ export interface HostRoute {
 
 /** A cluster, a fleet, or whatever else runs slots. */
 export interface ReleaseOperations extends ReleaseReadings, ReleaseChanges {
-  /** What is operated, for people. */
+  /** Describes the cluster or fleet, for display. */
   readonly description: string;
 }

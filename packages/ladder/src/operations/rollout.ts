@@ -2,7 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Clearance, covers } from '../guard/clearance.ts';
 import type { ReleaseOperations, RolloutEnd, RolloutProgress } from './port.ts';
 
-/** One workload to another release. A value: printed by a dry run, or carried out. */
+/** A plan to move one workload to another release. It is a value, which a dry run prints and a real run executes. */
 export interface RolloutPlan {
   readonly namespace: string;
   readonly workload: string;
@@ -11,14 +11,14 @@ export interface RolloutPlan {
   readonly deadlineMs: number;
 }
 
-/** How a rollout ended. Four ends that mean different things to whoever is on call. */
+/** How a rollout ended. The four results mean different things to the person on call. */
 export type RolloutOutcome =
   | { readonly kind: 'promoted'; readonly from: string | null; readonly to: string }
   /** It failed, and what ran before runs again. */
   | { readonly kind: 'rolled-back'; readonly because: string; readonly to: string }
   /** It failed, and what ran before was not seen to run again. */
   | { readonly kind: 'rollback-failed'; readonly because: string; readonly rollbackBecause: string }
-  /** It failed, and nothing ran before that could be gone back to. */
+  /** It failed, and there was no previous release to roll back to. */
   | { readonly kind: 'no-anchor'; readonly because: string };
 
 /** The plan for people: what a dry run prints. */
@@ -30,8 +30,8 @@ export const renderRollout = ({ namespace, workload, release, deadlineMs }: Roll
   ].join('\n');
 
 /**
- * Rolls one workload to another release. What it runs now is read before anything is changed: afterwards it is too
- * late to ask. Refused, with nothing changed, when that cannot be read. Give it guarded operations.
+ * Rolls one workload to another release. It first reads the current release, which cannot be found out after the
+ * change. If that read fails, it refuses and changes nothing. Pass guarded operations.
  */
 export async function rollout(
   operations: ReleaseOperations,
@@ -59,7 +59,7 @@ export async function rollout(
 
 type Moved = RolloutEnd | { readonly kind: 'refused'; readonly refusal: Parameters<typeof refused>[0] };
 
-/** Sets the release and waits. An answer that was lost is looked up before anything is concluded from it (F8). */
+/** Sets the release and waits. After a lost response, it reads the actual state before concluding anything (F8). */
 async function moveTo(
   operations: ReleaseOperations,
   clearance: Clearance,

@@ -10,7 +10,7 @@ import type { DataPlace } from './schema.ts';
 /** How long a slot may take to fall asleep or wake around a load. */
 export const STANDSTILL_MS = 10 * 60_000;
 
-/** The data of one slot, as its place says; `operations` put it to sleep where it asks for that. */
+/** The data of one slot, as its place describes it. `operations` puts the slot to sleep if the place requires that. */
 export function dataAt(place: DataPlace, operations: ReleaseOperations | null): AppData {
   const { description } = place;
   const standing = place.standstill === 'sleep' && operations !== null ? asleep(operations) : NOTHING_RUNS;

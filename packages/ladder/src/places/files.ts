@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
-/** The bytes of a file as it was saved: whoever reads them says what they are at fault for. */
+/** A file's raw bytes. The caller decodes them and reports any faults. */
 export async function readBytes(file: string): Promise<Outcome<Uint8Array>> {
   const read = await readBytesIfAny(file);
   if (!read.ok) return read;
@@ -22,7 +22,7 @@ export async function readBytesIfAny(file: string): Promise<Outcome<Uint8Array |
   }
 }
 
-/** Where a path leads, links followed as far as there is something. */
+/** Resolves the links in a path, as far as the path exists. */
 export function realPath(path: string): string {
   try {
     return realpathSync(path);

@@ -5,15 +5,15 @@ import { parseLadder } from '../ladder/parse.ts';
 import { createRegistry, loadOver, type SlotRegistry } from '../registry/registry.ts';
 import { readBytes, readBytesIfAny, realPath } from './files.ts';
 
-/** Where the floors of ladders lie: no edit of a ladder file or of its places reaches there. */
+/** Where ladders' floors are stored. No edit of a ladder file or its places file affects them. */
 export interface Floors {
   /** Each holds the floor of a ladder file under that file's own path, as in `<directory>/srv/shop/ladder.yaml`. */
   readonly directories: readonly [first: string, ...others: string[]];
-  /** Whether the baseline of a places file is kept in the first of them, where it holds without that file. */
+  /** Whether a places file's baseline is copied into the first directory, where it applies even without that file. */
   readonly keep: boolean;
 }
 
-/** What holds the guard of a ladder up. */
+/** The baselines that keep a ladder's slots guarded. */
 export interface Floor {
   readonly baselines: readonly SlotRegistry[];
   /** What was kept, or could not be, in sentences for people. */
@@ -46,7 +46,7 @@ export async function floorOf(ladder: string, named: string | undefined, floors?
   return ok({ baselines: baselines.map(({ registry }) => registry), notes });
 }
 
-/** Where the floor of a ladder file lies in a directory of floors. */
+/** The path of a ladder file's floor in a directory of floors. */
 export const keptAt = (directory: string, ladder: string): string => join(directory, realPath(ladder));
 
 interface Baseline {
@@ -64,7 +64,10 @@ function baselineOf(source: Uint8Array, file: string): Outcome<Baseline> {
   return registry.ok ? ok({ file, text, registry: registry.value }) : registry;
 }
 
-/** What is kept is replaced by what guards all of it and differs: a floor rises by itself, and a person lowers it. */
+/**
+ * The stored floor is replaced only by a different baseline that guards everything it does. So a floor rises
+ * automatically, and only a person lowers it.
+ */
 const guardsMore = (wanted: Baseline, before: Baseline | undefined): boolean =>
   before === undefined || (wanted.text !== before.text && loadOver(before.registry, wanted.registry.ladder).ok);
 

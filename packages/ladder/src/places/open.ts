@@ -20,26 +20,29 @@ export interface PlacesOptions {
   /** The places file; `null` for what needs none. */
   readonly places: string | null;
   /**
-   * Where floors lie that hold whatever the places file says. With them nothing guarded is changed unless the ladder
-   * has one; a program that leaves them out answers for its baseline itself.
+   * Where to find floors that apply whatever the places file says. If set, nothing guarded can be changed unless the
+   * ladder has a floor. A program that omits this is responsible for its own baseline.
    */
   readonly floors?: Floors;
-  /** Asked before files are read that say what runs or what is guarded. Its refusal is that of the ladder, or slot. */
+  /**
+   * Called before reading files that define what runs or what is guarded. Its refusal is returned for the ladder or the
+   * slot.
+   */
   readonly trust?: (paths: readonly string[]) => Promise<Outcome<null>>;
-  /** The API server for a service account's credentials; the one that every pod knows when it is left out. */
+  /** The API server for a service account's credentials. Defaults to the address that every pod knows. */
   readonly ownCluster?: string;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Operations over a fleet of Idunn; left out where there is no such driver. */
+  /** Creates the operations for an Idunn fleet. Omitted if there is no such driver. */
   readonly fleets?: (place: FleetPlace) => Promise<Outcome<ReleaseOperations>>;
 }
 
 /** A ladder with what runs its slots and where their data is. */
 export interface OpenLadder {
   readonly registry: SlotRegistry;
-  /** True when a baseline of its own holds the guard up; else the ladder file is all there is. */
+  /** True if a separate baseline backs the guard. Otherwise only the ladder file defines it. */
   readonly hasBaseline: boolean;
-  /** Set when nothing guarded is changed before the ladder has a floor, with where that would lie. */
+  /** Set if nothing guarded can be changed until the ladder has a floor. It includes the floor's path. */
   readonly floorless: Floorless | null;
   /** What was kept of a baseline, or could not be, in sentences for people. */
   readonly notes: readonly string[];
@@ -156,7 +159,7 @@ async function readLadder(file: string): Promise<Outcome<Ladder>> {
 async function readPlaces(file: string, ladder: Ladder, { trust }: PlacesOptions): Promise<Outcome<PlacesFile>> {
   const source = await readBytes(file);
   if (!source.ok) return source;
-  // `trust` judges the links on a path too, so it gets the path with them.
+  // `trust` also checks the links on a path, so do not resolve them first.
   const follow = trust === undefined ? realPath : (path: string) => path;
   return parsePlaces(source.value, file, ladder, (path) => follow(resolve(dirname(file), path)));
 }

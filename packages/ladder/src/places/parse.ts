@@ -9,8 +9,8 @@ import { type DataPlace, type PlacesFile, placesSchema, type RunsPlace } from '.
 import { sharedData } from './shared.ts';
 
 /**
- * Reads a places file for a ladder: every mistake at once, each with file, line, column and field. `at` answers where
- * a path of the file really is, links followed.
+ * Parses a places file for a ladder. It reports every mistake at once, each with file, line, column and field. `at`
+ * resolves a path from the file, following links.
  */
 export function parsePlaces(
   source: string | Uint8Array,

@@ -32,7 +32,7 @@ const runs = z.discriminatedUnion('kind', [
   }),
 ]);
 
-/** How the slot is made to stand still while its data is replaced. */
+/** How the slot is quiesced while its data is replaced. */
 const standstill = z.enum(['nothing-runs', 'sleep']);
 
 /** Where the data of a slot is. */
@@ -61,7 +61,7 @@ export const placesSchema = z.strictObject({
   apiVersion: z.literal(PLACES_VERSION),
   /** The audit log, appended to by every command that changes something. */
   audit: path,
-  /** A ladder file that no other can lower: what it guards stays guarded. */
+  /** A ladder file that no other can override: the slots that it guards stay guarded. */
   baseline: path.optional(),
   demotions: z.enum(['refuse', 'report-and-keep-guarded']).default('refuse'),
   slots: z.record(z.string(), z.strictObject({ runs: runs.optional(), data: data.optional() })),

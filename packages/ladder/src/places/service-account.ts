@@ -4,7 +4,10 @@ export const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** The name by which every pod reaches the API server of its cluster. */
 const OWN_CLUSTER = 'https://kubernetes.default.svc';
 
-/** A service account's directory as a kubeconfig in it. The token is named, not copied: it is renewed there. */
+/**
+ * Builds a kubeconfig for a service account's directory. It names the token file instead of copying the token, because
+ * the token is renewed there.
+ */
 export function accountConfig(server: string = OWN_CLUSTER): string {
   const name = 'service-account';
   return JSON.stringify({

@@ -1,13 +1,13 @@
 import { dirname } from 'node:path';
 import type { DataPlace, PlacesFile } from './schema.ts';
 
-/** Two slots whose data is, or lies in, one place: a copy from one to the other would replace its own source. */
+/** Two slots whose data locations overlap. A copy from one to the other would replace its own source. */
 export interface SharedData {
   readonly slot: string;
   readonly other: string;
 }
 
-/** Every slot whose data an earlier one has already. What a load makes beside the data counts as the data itself. */
+/** Every slot whose data overlaps an earlier slot's. What a load creates next to the data counts as part of it. */
 export function sharedData(slots: PlacesFile['slots']): readonly SharedData[] {
   const placed = Object.entries(slots).flatMap(([slot, { data }]) =>
     data === undefined ? [] : [{ slot, claims: claimsOf(data) }],
@@ -18,7 +18,7 @@ export function sharedData(slots: PlacesFile['slots']): readonly SharedData[] {
   });
 }
 
-/** Names that are the data's or that a load makes and removes, each with what it lies in. */
+/** The names of the data and of what a load creates and removes, each with its parent directories. */
 function claimsOf(data: DataPlace): readonly (readonly string[])[] {
   const beside = data.kind === 'sqlite' ? ['', '.incoming'] : ['', '.incoming', '.previous'];
   if (data.kind !== 'postgres') return beside.map((suffix) => upward(`${data.path}${suffix}`));
@@ -32,6 +32,6 @@ function upward(path: string): readonly string[] {
   return above === path ? [path] : [path, ...upward(above)];
 }
 
-/** Whether a claim of one is a claim of the other, or lies in it. */
+/** Whether a claim in one list equals or is inside a claim in the other. */
 const meet = (these: readonly (readonly string[])[], those: readonly (readonly string[])[]): boolean =>
   these.some((one) => those.some((other) => one.includes(other[0] ?? '') || other.includes(one[0] ?? '')));

@@ -2,7 +2,7 @@ import { isOf } from '../ladder/generation-name.ts';
 import { basesOf, identitiesOf } from '../ladder/identity.ts';
 import type { Slot } from '../ladder/model.ts';
 
-/** An attempt of a configuration to take the guard from a slot that was declared guarded in code. */
+/** A configuration's attempt to unguard a slot that was declared guarded in code. */
 export interface Demotion {
   /** The slot's name in the baseline. */
   readonly slot: string;
@@ -17,8 +17,8 @@ export interface Merge {
 }
 
 /**
- * Lays a configuration over a baseline. It may add slots, change unguarded ones, and raise any; what the baseline
- * guards stays guarded with every identity that it had, and each attempt to change that is told.
+ * Merges a configuration over a baseline. It may add slots, change unguarded ones, and guard any. A slot that the
+ * baseline guards stays guarded with all its identities, and each attempt to change that is reported.
  */
 export function merge(baseline: readonly Slot[], config: readonly Slot[]): Merge {
   const demotions: Demotion[] = [];
@@ -52,8 +52,8 @@ function touches(base: Slot, slot: Slot): boolean {
 }
 
 /**
- * The entry that stands for the baseline's slot: by name, else by namespace, else by any identity, a guarded one
- * first.
+ * The entry that represents the baseline's slot: by name, else by namespace, else by any identity, preferring a guarded
+ * one.
  */
 const ownerAmong = (candidates: readonly Slot[], base: Slot): Slot | undefined =>
   candidates.find(({ name }) => name === base.name) ??
@@ -63,7 +63,10 @@ const ownerAmong = (candidates: readonly Slot[], base: Slot): Slot | undefined =
 
 const omission = ({ name }: Slot): Demotion => ({ slot: name, how: 'omitted', because: `${name} is left out.` });
 
-/** The configuration's slot with everything that the baseline's guarded slot is known by; others without any of it. */
+/**
+ * Gives the configuration's slot all identities of its guarded baseline slot. Other unguarded slots lose any host that
+ * they share with one.
+ */
 function keeping(slot: Slot, base: Slot | undefined, baseline: readonly Slot[]): Slot {
   if (base === undefined) return slot.guarded ? slot : withoutClaims(slot, baseline);
   const own = [slot.name, slot.namespace];
@@ -78,7 +81,7 @@ function keeping(slot: Slot, base: Slot | undefined, baseline: readonly Slot[]):
   };
 }
 
-/** An unguarded slot does not get a host that is a guarded one's. Names are left to clash, and are refused. */
+/** Removes a guarded slot's hosts from an unguarded slot. Clashing names are kept, and refused later. */
 function withoutClaims(slot: Slot, baseline: readonly Slot[]): Slot {
   const taken = new Set(
     baseline.filter(({ guarded }) => guarded).flatMap((base) => identitiesOf(base).map(({ text }) => text)),

@@ -1,6 +1,6 @@
 import { canonicalHost, canonicalHostOfUrl, withoutCredentials } from '../ladder/host.ts';
 
-/** A slot as somebody referred to it. A bare text is not enough: whoever asks says what kind of text it is. */
+/** A reference to a slot. Bare text is not enough, so the caller must say what kind of text it is. */
 export type TargetRef =
   | { readonly slot: string }
   | { readonly namespace: string }
@@ -16,7 +16,7 @@ export function textOf(ref: TargetRef): { readonly kind: ReferenceKind; readonly
   return { kind: 'url', text: ref.url };
 }
 
-/** The text of a reference as its own kind says, and every other way in which it could be read. */
+/** A reference's text read as its declared kind, and every other way in which it could be read. */
 export interface Spellings {
   readonly own: string | null;
   readonly any: readonly string[];
@@ -31,7 +31,7 @@ export function readingsOf(ref: TargetRef): Spellings {
   return { own, any: [...new Set([plain, host, ofUrl])].filter((one) => one !== null) };
 }
 
-/** The reference for people and logs: whatever in it may be a credential is gone. */
+/** The reference for display and logs, with anything that may be a credential removed. */
 export function shown(ref: TargetRef): { readonly kind: ReferenceKind; readonly text: string } {
   const { kind, text } = textOf(ref);
   if (kind === 'url' || /:\/\//.test(text)) return { kind, text: withoutCredentials(text) };

@@ -10,9 +10,9 @@ import type { TargetRef } from './reference.ts';
 import { type Resolution, resolve } from './resolve.ts';
 
 /**
- * What happens when a configuration would lower a guarded slot: `refuse` does not load it; `report-and-keep-guarded`
- * loads it with the slot guarded and tells of the attempt wherever the slot is met. There is no third: a
- * configuration that wins would be no guard.
+ * What happens when a configuration would unguard a guarded slot. `refuse` does not load it. `report-and-keep-guarded`
+ * loads it with the slot guarded, and reports the attempt wherever the slot is used. There is no third option, because
+ * a guard that a configuration can override protects nothing.
  */
 export type DemotionPolicy = 'refuse' | 'report-and-keep-guarded';
 
@@ -24,7 +24,7 @@ export class SlotRegistry {
   readonly #demotions: readonly Demotion[];
   readonly #floorless: Floorless | null;
 
-  /** Throws `TypeError` for slots that the checks of a ladder refuse, so that none can be had around them. */
+  /** Throws `TypeError` for slots that fail the ladder's checks, so that a registry cannot bypass them. */
   constructor(ladder: Ladder, demotions: readonly Demotion[], floorless: Floorless | null = null) {
     if (ladderProblems(ladder.slots).length > 0) throw new TypeError('a registry has no ambiguous slots');
     this.#ladder = frozen(structuredClone(ladder));
@@ -37,7 +37,7 @@ export class SlotRegistry {
     return this.#ladder;
   }
 
-  /** Attempts to lower the guard, that were kept from it. */
+  /** Attempts to lower the guard that were blocked. */
   get demotions(): readonly Demotion[] {
     return this.#demotions;
   }
@@ -72,7 +72,7 @@ export function createRegistry(slots: readonly Slot[], meta: JsonObject = {}): O
   return registryOf({ apiVersion: LADDER_VERSION, meta, slots: read.data as readonly Slot[] }, []);
 }
 
-/** Set when whoever edits the ladder file decides alone what is guarded: then nothing guarded is changed. */
+/** Set if the ladder file alone decides what is guarded. Nothing guarded can then be changed. */
 export const missingFloor = (registry: SlotRegistry): Floorless | null => floorlessOf(registry);
 
 /** The registry of a ladder file that has no floor. */
@@ -80,8 +80,8 @@ export const withoutFloor = ({ ladder, demotions }: SlotRegistry, floorless: Flo
   new SlotRegistry(ladder, demotions, floorless);
 
 /**
- * A configuration over a baseline, or over several. What comes out is checked again, so nothing ambiguous comes in by
- * the merge.
+ * Merges a configuration over one or more baselines. The result is checked again, so the merge cannot introduce an
+ * ambiguity.
  */
 export function loadOver(
   baseline: SlotRegistry | readonly SlotRegistry[],

@@ -3,12 +3,12 @@ import { basesOf, identitiesOf } from '../ladder/identity.ts';
 import type { Slot } from '../ladder/model.ts';
 import { readingsOf, type TargetRef } from './reference.ts';
 
-/** The slot that a reference means. Unknown is an answer of its own: nothing is concluded from it. */
+/** The slot that a reference means. `unknown` is a separate result, from which nothing is concluded. */
 export type Resolution = { readonly kind: 'slot'; readonly slot: Slot } | { readonly kind: 'unknown' };
 
 /**
- * Finds the slot over every identity that slots have, their generations included, whatever kind of reference it is.
- * Doubt falls to the guarded side: a guarded slot is met by any reading of the text and before every unguarded one.
+ * Finds the slot by any of its identities, including its generations, for any kind of reference. In doubt it picks the
+ * guarded slot: that matches any reading of the text, and wins over every unguarded one.
  */
 export function resolve(slots: readonly Slot[], ref: TargetRef): Resolution {
   const { own, any } = readingsOf(ref);

@@ -16,8 +16,8 @@ const looked = {
 };
 
 /**
- * How one rung stands. "We could not look", "we looked and it had failed" and "nobody ever ran it" are different
- * facts, and each that is not green has a code that programs can tell it by.
+ * The observed state of one rung. "We could not look", "we looked and it had failed" and "nobody ever ran it" are
+ * different facts. Every state except green has a code for programs.
  */
 export const observationSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('green'), ...looked }),
@@ -41,7 +41,7 @@ const facts = ({ observedAtMs, revision, detail }: Looked) => ({
   detail: detail ?? '',
 });
 
-/** Makers of observations: one that is not green cannot be made without a code. */
+/** Constructors for observations. Every state except green requires a code. */
 export const observation = {
   green: (more: Looked = {}): Observation => ({ state: 'green', ...facts(more) }),
   failed: (why: string, more: Looked = {}): Observation => ({ state: 'failed', code: why, ...facts(more) }),
@@ -55,7 +55,7 @@ const nodeSchema = z.strictObject({
   hosts: z.array(z.string()),
   role: z.enum(['development', 'test', 'staging', 'production']),
   guarded: z.boolean(),
-  /** Longest way from the first rung: a fact of the graph, for layouts. */
+  /** The longest path from the first rung, for layouts. */
   rank: z.int().min(0),
   promotes_to: z.array(z.string()),
   meta: z.record(z.string(), z.json()),
@@ -67,7 +67,7 @@ export const topologySchema = z.strictObject({
   meta: z.record(z.string(), z.json()),
   nodes: z.array(nodeSchema),
   edges: z.array(z.strictObject({ from: z.string(), to: z.string() })),
-  /** What somebody should read: attempts to lower the guard, observations that could not be used. */
+  /** Warnings for the reader: attempts to lower the guard, and observations that could not be used. */
   notes: z.array(z.string()),
 });
 
@@ -76,8 +76,8 @@ export type Topology = z.infer<typeof topologySchema>;
 export type TopologyNode = Topology['nodes'][number];
 
 /**
- * The ladder with what was observed of each slot, by its name. A slot that nobody observed never ran: absence is not
- * health (I10). What is no observation, or is one of no slot, is told in the notes and taken for nothing.
+ * The ladder with each slot's observation, by slot name. A slot without an observation counts as never run, because
+ * absence is not health (I10). A malformed observation, or one for no slot, is ignored and reported in the notes.
  */
 export function topology(registry: SlotRegistry, observations: ReadonlyMap<string, Observation>): Topology {
   const { ladder, demotions } = registry;
@@ -111,7 +111,7 @@ export function topology(registry: SlotRegistry, observations: ReadonlyMap<strin
 export const notGreen = (of: Topology): readonly TopologyNode[] =>
   of.nodes.filter((node) => node.observation.state !== 'green');
 
-/** A topology out of its JSON. Refused when it is of another version, or says two things about one edge or name. */
+/** Parses a topology from JSON. Refuses another version, or contradictory edges or names. */
 export function parseTopology(json: Json): Outcome<Topology> {
   const read = topologySchema.safeParse(json);
   if (!read.success)

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 
-/** Makes a directory, and those above it, that only this user can enter; one that is there stays as it is. */
+/** Creates a directory and its parents, accessible only to this user. An existing directory is left unchanged. */
 export function makePrivateDirectory(path: string): void {
   mkdirSync(path, { recursive: true, mode: 0o700 });
 }

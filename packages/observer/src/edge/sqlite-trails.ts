@@ -6,9 +6,9 @@ import type { Trails } from '../ledger/trails.ts';
 const PREFIX = 'trails-';
 
 /**
- * Trails in a database of this boot. No sync of the disk: a killed process loses nothing that the kernel was given,
- * and a machine that lost its power begins another boot with another file. Files of earlier boots go, once what can
- * be read of them is copied.
+ * Stores the trails in one database for each boot, without disk syncs. A killed process loses nothing that it handed to
+ * the kernel, and a power loss starts a new boot with a new file. Files of earlier boots are deleted after their
+ * readable rows are copied.
  */
 export function openTrails(directory: string, bootId: string): Trails {
   const name = `${PREFIX}${bootId}.sqlite`;
@@ -46,7 +46,7 @@ export function openTrails(directory: string, bootId: string): Trails {
   };
 }
 
-/** A loss of power may have torn the file. Its activations then go on from their next presence. */
+/** A power loss may have corrupted the file. Its activations then continue from their next presence. */
 function trailsIn(path: string): readonly Record<string, unknown>[] {
   if (!path.endsWith('.sqlite')) return [];
   try {

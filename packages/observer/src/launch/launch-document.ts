@@ -3,7 +3,7 @@ import { expectedSchema } from '@idunn/readiness';
 import { z } from 'zod';
 
 /**
- * The launch document of docs/workload-protocol.md, as an observer may get it: no state, no endpoint, no other
+ * The launch document of docs/workload-protocol.md, restricted for an observer: no state, no endpoint, no other
  * observer.
  */
 const launchSchema = z.strictObject({
@@ -25,8 +25,8 @@ const authoritySchema = z.looseObject({ authority: z.looseObject({ publicKey: z.
 const audienceSchema = z.looseObject({ header: headerSchema });
 
 /**
- * Reads the launch document. The program trusts the directory that it was given: the envelope is checked against the
- * authority inside it, whose key then holds for everything that follows. Throws for what is no launch document at all.
+ * Parses the launch document. The program trusts the directory that it was given, so it verifies the envelope with the
+ * authority key inside it. That key then verifies all later messages. Throws if the text is not a launch document.
  */
 export function readLaunch(text: string): Outcome<ObserverLaunch> {
   const envelope: unknown = JSON.parse(text);

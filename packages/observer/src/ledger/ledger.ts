@@ -17,7 +17,7 @@ import {
 } from '@idunn/readiness';
 import { type ProgressRecord, recordKey } from './records.ts';
 
-/** What the authority told the observer, in memory and on disk. */
+/** What the authority has published to the observer, in memory and on disk. */
 export interface ObserverLedger {
   readonly era: number;
   readonly requestSequence: number;
@@ -25,9 +25,9 @@ export interface ObserverLedger {
   incarnation(key: IncarnationKey): IncarnationRecord | null;
   anchor(target: string): AnchorRecord | null;
   /**
-   * Carries out a request that came under a rising `sequence`. What is read from the book shows it at once; `durable`
-   * resolves when it is on disk, and only then may it be acknowledged. It rejects when the disk refused it: the
-   * observer then ends, for its memory is ahead of its store (F28).
+   * Applies a request with a rising `sequence`. Reads of the ledger show it at once. `durable` resolves when it is on
+   * disk, and only then may it be acknowledged. If the write fails, `durable` rejects and the observer exits, because
+   * its memory is ahead of its store (F28).
    */
   carryOut(
     request: ObserverRequest,
@@ -37,14 +37,14 @@ export interface ObserverLedger {
 
 const PROGRESS = recordKey('progress', 'observer');
 
-/** Loads the book and begins a new era, durably. Throws `StoreFault`. */
+/** Loads the ledger and durably begins a new era. Throws `StoreFault`. */
 export async function openLedger(store: RecordStore, audience: Header['audience']): Promise<ObserverLedger> {
   const incarnations = new Map<IncarnationKey, IncarnationRecord>();
   const anchors = new Map<string, AnchorRecord>();
   for await (const { key, value } of everyRecord(store, 'incarnation')) {
     const record = value as unknown as IncarnationRecord;
     const incarnation = incarnationKey(record.expected);
-    // Under a bare target, or under any key but its own, a record is none.
+    // Ignore a record that is stored under a bare target name, or under any key but its own.
     if (key.id === incarnation) incarnations.set(incarnation, record);
   }
   for await (const { key, value } of everyRecord(store, 'anchor')) {
@@ -73,7 +73,7 @@ export async function openLedger(store: RecordStore, audience: Header['audience'
       };
       const outcome = decidePublication(view, request);
       if (outcome.ok) apply(outcome.value, incarnations, anchors);
-      // Refused ones too: their sequence was taken, and is worth nothing a second time (I5).
+      // Persist the sequence of a refused request too, so that it cannot be replayed (I5).
       return { outcome, durable: write(store, [...mutationsOf(outcome), progress(era, sequence)]) };
     },
   };
@@ -114,7 +114,7 @@ const progress = (era: number, requestSequence: number): Mutation => ({
   next: { schema: 'idunn.observer-progress/v1', era, requestSequence } satisfies ProgressRecord,
 });
 
-/** An uncertain answer is a fault too: the next run reads what is really there. */
+/** An uncertain commit is a fault too. The next run reads what was really stored. */
 async function write(store: RecordStore, mutations: readonly Mutation[]): Promise<void> {
   const result = await store.commit({ mutations });
   if (result.kind !== 'committed') {

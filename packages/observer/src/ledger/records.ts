@@ -2,7 +2,7 @@ import type { RecordKey, RecordKind } from '@idunn/kernel';
 import { anchorRecordSchema, incarnationRecordSchema } from '@idunn/readiness';
 import { z } from 'zod';
 
-/** The observer's own progress: which run of it this is, and the authority's last request that it took. */
+/** The observer's own progress: the number of its run, and the last request that it accepted from the authority. */
 export const progressRecordSchema = z.strictObject({
   schema: z.literal('idunn.observer-progress/v1'),
   era: z.int().nonnegative(),
@@ -18,7 +18,7 @@ const SCHEMAS = {
 
 type KindName = keyof typeof SCHEMAS;
 
-/** What the observer's store is opened with. */
+/** The record kinds of the observer's store. */
 export const OBSERVER_KINDS: readonly RecordKind[] = Object.entries(SCHEMAS).map(([kind, shape]) => ({
   space: 'journal',
   kind,

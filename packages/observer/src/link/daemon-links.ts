@@ -7,19 +7,19 @@ import type { SignedLine, Voice } from '../voice/voice.ts';
 
 interface Link {
   readonly socket: Socket;
-  /** True once the authority's hello was answered; only then are requests taken and news pushed. */
+  /** True once the authority's hello was answered. Only then are requests accepted and updates pushed. */
   welcomed: boolean;
 }
 
 export interface DaemonLinks {
-  /** From here on connections are taken; `requestSequence` is the last that was taken. */
+  /** Starts serving the links. `requestSequence` returns the sequence of the last accepted request. */
   serve(observer: Observer, requestSequence: () => number): void;
   accept(socket: Socket): void;
   tell(...lines: readonly SignedLine[]): void;
   close(): void;
 }
 
-/** The authority's side. Nothing is done on a word that the authority did not sign for this fleet and machine. */
+/** The links to the daemon. Only messages that the authority signed for this fleet and machine have any effect. */
 export function daemonLinks(ports: {
   readonly voice: Voice;
   readonly authority: VerificationKey;
@@ -35,7 +35,7 @@ export function daemonLinks(ports: {
 
   const welcomed = (): Link[] => [...links].filter((link) => link.welcomed);
 
-  /** A link that does not read is cut: it comes back and gets everything anew. */
+  /** Closes a link that does not read. It reconnects and gets the full state again. */
   function write(link: Link, line: SignedLine): void {
     if (link.socket.destroyed) return;
     if (link.socket.writableLength + line.length > MAX_LINK_BACKLOG_BYTES) link.socket.destroy();
@@ -47,7 +47,10 @@ export function daemonLinks(ports: {
     for (const link of welcomed()) write(link, lines.join(''));
   }
 
-  /** Silence is no news and no health: a daemon that hears nothing for long takes the link for down (I10). */
+  /**
+   * Sends heartbeats. Silence does not imply health, so a daemon that receives nothing for long treats the link as down
+   * (I10).
+   */
   function keepAlive(): void {
     cancelHeartbeat ??= timers.after(HEARTBEAT_MS, () => {
       cancelHeartbeat = null;

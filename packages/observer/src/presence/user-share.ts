@@ -2,15 +2,15 @@ import type { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import { USER_SHARE } from '../limits.ts';
 
-/** The connections of one user, and what was read of them. A user that says too much is not read for a while. */
+/** One user's connections, and how much was read from them. Reading pauses for a user that sends too much. */
 export class UserShare<Connection extends { readonly socket: Socket }> {
   readonly connections = new Set<Connection>();
   readonly #timers: Timers;
   readonly #unused: () => void;
-  /** In this period; `null` while none runs. */
+  /** The amount read in the current period, or `null` between periods. */
   #read: { lines: number; bytes: number } | null = null;
 
-  /** `unused`: it has no connection and owes nothing. */
+  /** `unused` is called when the user has no connection and no running period. */
   constructor(timers: Timers, unused: () => void) {
     this.#timers = timers;
     this.#unused = unused;

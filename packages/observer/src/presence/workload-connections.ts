@@ -7,32 +7,32 @@ import type { IncomingPresence, Observer } from '../observer.ts';
 import { UserShare } from './user-share.ts';
 
 const envelopeSchema = z.looseObject({ payload: z.string() });
-/** What may be read of an envelope before it is verified: whom it claims to speak for. */
+/** The only part of an envelope that may be read before verification: the activation that it claims to come from. */
 const claimSchema = z.looseObject({
   header: z.looseObject({ subject: z.string().min(1).max(512), sequence: z.int().positive() }),
 });
 
 interface Connection {
   readonly socket: Socket;
-  /** `null` for the observer's own user, which could end the observer anyway. */
+  /** `null` for the observer's own user, who could kill the observer anyway. */
   readonly share: UserShare<Connection> | null;
-  /** True once a presence of it was accepted. */
+  /** True once a presence from this connection was accepted. */
   proven: boolean;
-  /** The newest presence that was not looked at yet, and no other: a flood costs one at a time. */
+  /** Only the newest unprocessed presence is kept, so a flood costs one at a time. */
   inbox: IncomingPresence | null;
-  /** The newest presence of an activation that is not current, and no other. */
+  /** Only the newest presence of an activation that is not current is kept. */
   early: IncomingPresence | null;
 }
 
 /**
- * The workloads' side: each connection holds at most one unread line, one presence to be looked at and one that came
- * too early. Connections take turns and each user has a share, so that none keeps the others waiting.
+ * The workloads' connections. Each holds at most one incomplete line, one unprocessed presence and one that came too
+ * early. Connections take turns and each user has a quota, so that none can starve the others.
  */
 export function workloadConnections(ports: {
   readonly observer: Observer;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The user at the other end; `null` for our own, and where the runtime cannot ask. */
+  /** The peer's uid. `null` for our own user, or if the runtime cannot query it. */
   readonly otherUser: (socket: Socket) => number | null;
   /** Lets other work go first, then calls `turn`. */
   readonly yieldTo: (turn: () => void) => void;
@@ -100,7 +100,10 @@ export function workloadConnections(ports: {
     connection.share?.leave(connection);
   }
 
-  /** Room for a newcomer: the oldest connection that never proved itself goes, another user's before our own. */
+  /**
+   * Makes room for a new connection by dropping the oldest with no accepted presence. Other users' connections go
+   * before our own.
+   */
   function makeRoom(among: ReadonlySet<Connection>, most: number): boolean {
     if (among.size < most) return true;
     const unproven = [...among].filter(({ proven }) => !proven);
@@ -164,7 +167,7 @@ function claimOf(envelope: unknown): { subject: string; sequence: number } | nul
   }
 }
 
-/** For the program's log only; a program that does not read gets none. */
+/** Only for the program's log. A program that does not read gets no hints. */
 function hint(socket: Socket, sequence: number, refused: Refusal | null): void {
   if (socket.destroyed || socket.writableLength > MAX_HINT_BACKLOG_BYTES) return;
   const said =

@@ -23,14 +23,14 @@ export function channel(own: {
   readonly pid: number;
   /** 64 hexadecimal digits that nobody can guess. */
   readonly challenge: () => string;
-  /** A connection completed the proof: the newest presence is due on it. */
+  /** Called when a connection has completed the proof. The newest presence should then be sent on it. */
   readonly opened: () => void;
   readonly log: (text: string) => void;
 }): Channel {
   const { launch, authority, log } = own;
   const { audience } = launch.header;
   const sockets = new Set<Socket>();
-  /** The connection whose authority proved itself last. */
+  /** The connection on which the authority authenticated most recently. */
   let open: Socket | null = null;
 
   function converse(socket: Socket): (type: string, envelope: unknown) => void {

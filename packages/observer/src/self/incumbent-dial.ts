@@ -2,12 +2,12 @@ import { connect, type Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import { DIAL_FROM_MS, DIAL_TO_MS } from '../limits.ts';
 
-/** A standby speaks to the incumbent observer as any workload does, so that the incumbent can correlate it. */
+/** A standby reports to the incumbent observer like any workload, so that the incumbent can correlate it. */
 export function incumbentDial(ports: {
   readonly socket: string;
   readonly timers: Timers;
   readonly presence: () => unknown;
-  /** The incumbent was there and is gone. */
+  /** Called when an established connection to the incumbent closes. */
   readonly gone: () => void;
 }): { send(): void; stop(): void } {
   let open: Socket | null = null;

@@ -2,9 +2,9 @@ import { type Envelope, type Ids, type SigningKey, signEnvelope } from '@idunn/k
 import type { PresenceState } from '@idunn/readiness';
 import type { ObserverLaunch } from '../launch/launch-document.ts';
 
-/** The observer's word about itself: it is a managed workload like any other. */
+/** The observer's own presence. The observer is a managed workload like any other. */
 export interface SelfPresence {
-  /** Says from now on this. */
+  /** Sets the state that later presences report. */
   become(state: PresenceState, detail: string): void;
   /** A freshly signed presence; each has the next sequence. */
   next(): Envelope;

@@ -1,7 +1,7 @@
 import { MAX_BATCH, type ObservedStatus } from '@idunn/readiness';
 import { MAX_BATCH_BYTES } from '../limits.ts';
 
-/** Cuts standings into batches that fit a line, however much a workload's word disagrees. */
+/** Splits statuses into batches that each fit in a line, however many disagreements a workload has. */
 export function pages(standings: readonly ObservedStatus[]): ObservedStatus[][] {
   const all: ObservedStatus[][] = [];
   let page: ObservedStatus[] = [];

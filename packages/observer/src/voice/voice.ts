@@ -21,7 +21,7 @@ import { SEQUENCES_PER_ERA } from '../limits.ts';
 /** A line of the link, ready to be written. */
 export type SignedLine = string;
 
-/** The observer's signed word. The only place in the house where a Ready receipt is built (I4). */
+/** Builds the observer's signed messages. This is the only place in Idunn that builds a Ready receipt (I4). */
 export interface Voice {
   present(key: IncarnationKey, present: Present, disagreements: readonly Disagreement[]): SignedLine;
   /** For an incarnation without obstacles; the digest is the receipt's name. */
@@ -32,8 +32,8 @@ export interface Voice {
 }
 
 /**
- * Speaks with the observer's key. `era` numbers the runs of the observer over one store, so that sequences rise over
- * restarts without a write for each statement (I5).
+ * Signs with the observer's key. `era` numbers the observer's runs on one store, so that sequences rise across restarts
+ * without a write for each statement (I5).
  */
 export function createVoice(speaker: {
   readonly key: SigningKey;

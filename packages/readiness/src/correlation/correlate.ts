@@ -17,7 +17,7 @@ export interface CorrelationInput {
   readonly nowMs: number;
 }
 
-/** The presence as it stands beside what was expected. */
+/** The accepted presence, as the correlation reports it. */
 export interface Present {
   readonly activation: string;
   readonly state: PresenceState;
@@ -45,13 +45,13 @@ export interface Correlated {
   readonly obstacles: readonly Obstacle[];
 }
 
-/** Holds Expected, what was observed, and the workload's own word against each other (I4). Pure and total. */
+/** Compares Expected, the driver's observation and the workload's own report (I4). Pure and total. */
 export function correlate(input: CorrelationInput): Correlated {
   const { key, expected, activation, observed, presence } = input;
-  // Issued but not published, or published but not observed: nothing it says establishes Present (I4).
+  // Unless an activation is both published and observed, its reports cannot establish Present (I4).
   if (activation === null) return nothing('not-activated');
   if (observed === null) return nothing('not-observed');
-  // A word of another launch is no word of this one (I5).
+  // A presence from another launch does not count for this one (I5).
   if (presence === null || presence.presence.activation !== activation.activation) return nothing('not-present');
 
   const said = presence.presence;

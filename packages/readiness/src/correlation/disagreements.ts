@@ -2,7 +2,7 @@ import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '../m
 import { reportedPid } from '../model/identity.ts';
 import type { Disagreement, DisagreementCode, Presence } from '../model/presence.ts';
 
-/** One incarnation's three sources, none of which fills in for another (I4). */
+/** One incarnation's three sources. None can substitute for another (I4). */
 export interface CorrelationSources {
   readonly key: IncarnationKey;
   readonly expected: Expected;
@@ -34,7 +34,7 @@ function incarnation({ key, expected, activation, presence }: CorrelationSources
   return found;
 }
 
-/** A process that speaks with the right keys and is not the one that the driver started is another process (I2, I4). */
+/** The reporting process must be the one that the driver started. The right keys are not enough (I2, I4). */
 function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
   const pid = reportedPid(observed.identity);
   if (presence.pid === pid) return [];
@@ -44,8 +44,8 @@ function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreeme
 }
 
 /**
- * What runs is what was sealed: the executable and, under an interpreter, the packaged entry (I2). A launcher at its
- * gate is neither, and no disagreement: the program is observed once it runs.
+ * Checks that what runs is what was sealed: the executable and, under an interpreter, the packaged entry (I2). A
+ * launcher that waits at its gate is skipped, because the program is observed once it runs.
  */
 function executable({ expected, observed }: CorrelationSources): Disagreement[] {
   if (observed.gate === 'waiting') return [];
@@ -100,7 +100,7 @@ function schema({ expected, presence }: CorrelationSources): Disagreement[] {
   return found;
 }
 
-/** As sets: what is declared is provided, and nothing is provided that was not declared. */
+/** Compares as sets: the provided capabilities must equal the declared ones. */
 function capability({ expected, presence }: CorrelationSources): Disagreement[] {
   const declared = expected.capabilities.map(capabilityText);
   const provided = presence.capabilities.map(capabilityText);

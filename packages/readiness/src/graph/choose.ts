@@ -3,10 +3,10 @@ import { type GraphNode, hardDependencies, type Need, needText, type OpenNeed, o
 
 type Offering = GraphNode<Need>;
 
-/** Chooses providers, and keeps track of whom each one serves. */
+/** Chooses providers, and tracks each provider's dependents. */
 export class Chooser {
   readonly #admitted: ReadonlyMap<string, GraphNode>;
-  /** By provider and capability: each dependent, and whether it wants the provider for itself. */
+  /** By provider and capability: each dependent, and whether its dependency is private. */
   readonly #users = new Map<string, Map<string, boolean>>();
   readonly #private = new Set<string>();
 
@@ -23,7 +23,7 @@ export class Chooser {
     if (kind === 'private') this.#private.add(key);
   }
 
-  /** Those of `nodes` that could meet the need. The provider that the target has already goes before all others. */
+  /** The `nodes` that could meet the need. The target's current provider wins over all others. */
   fitting(target: string, need: Need, nodes: readonly Offering[]): readonly string[] {
     const fit = nodes.filter((node) => offers(node, need)).map((node) => node.target);
     const had = this.#admitted.get(target)?.dependencies.find((one) => one.capability === need.capability)?.provider;
@@ -31,7 +31,7 @@ export class Chooser {
     return fit.filter((provider) => this.#rival(target, need, provider) === null);
   }
 
-  /** The only one of `fit`. `nodes` are all the candidates that were looked at. */
+  /** Returns the single entry of `fit`, or refuses. `nodes` are all the candidates that were considered. */
   only(target: string, need: Need, fit: readonly string[], nodes: readonly Offering[]): Outcome<string> {
     const start = `${target} → needs ${needText(need)}`;
     const [first] = fit;
@@ -60,8 +60,8 @@ export class Chooser {
 }
 
 /**
- * The provider that a plan binds, by what is admitted alone. A sole candidate is bound as it is, because it may be on
- * its way: the transaction waits for it.
+ * The provider that a plan binds, based only on what is admitted. A sole candidate is bound without checks, because its
+ * deployment may be in progress. The transaction waits for it.
  */
 export function bindProvider(
   target: string,

@@ -1,7 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type GraphNode, hardDependencies, needText, offers, shortfall } from './node.ts';
 
-/** Why a release must not come while a release of another target runs; `null` if it may. */
+/** Why a release must not be deployed while another target's release runs. Returns `null` if it may. */
 export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly string[] = []): Refusal | null {
   const { target } = coming;
   if (coming.conflicts.includes(other.target) || other.conflicts.includes(target)) {
@@ -33,7 +33,7 @@ export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly
   return null;
 }
 
-/** Finds the targets that a release may clash with, without a look at all the others. It never forgets one. */
+/** An index of the targets that a release may clash with, to avoid checking all of them. Entries are never removed. */
 export class Neighbours {
   readonly #byKey = new Map<string, Set<string>>();
 
@@ -48,7 +48,7 @@ export class Neighbours {
     }
   }
 
-  /** Those that have needed the target. */
+  /** The targets that have ever depended on this target. */
   dependentsOf(target: string): readonly string[] {
     return [...(this.#byKey.get(`needs ${target}`) ?? [])];
   }

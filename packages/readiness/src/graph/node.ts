@@ -15,7 +15,7 @@ export interface Need {
 /** A need that is bound. Without a provider it is external, or optional and unmet. */
 export interface Dependency extends Need {
   readonly provider: string | null;
-  /** What the dependent was told. */
+  /** The address that the dependent was given. */
   readonly address?: Address;
 }
 
@@ -48,7 +48,7 @@ const schemasOf = ({ capabilities }: Offering, capability: string): readonly str
 export const offers = (node: Offering, { capability, schema }: Need): boolean =>
   schemasOf(node, capability).includes(schema);
 
-/** A schema is usually named after its capability, which is then not said twice. */
+/** A schema is usually named after its capability, so the capability is then omitted. */
 export const needText = ({ capability, schema }: Need): string =>
   schema.startsWith(`${capability}/`) ? schema : `${capability} (${schema})`;
 
@@ -62,7 +62,7 @@ export function shortfall(node: Offering, need: Need & Pick<Dependency, 'address
   return `is not routed at ${address.host}:${address.port}`;
 }
 
-/** The dependencies on targets of the fleet that can hold something up. */
+/** The dependencies on the fleet's targets that can block a deployment. */
 export const hardDependencies = ({ dependencies }: GraphNode): readonly (Dependency & { provider: string })[] =>
   dependencies.flatMap(({ provider, ...need }) =>
     provider === null || need.kind === 'optional' ? [] : [{ ...need, provider }],

@@ -7,22 +7,24 @@ import { type Precedence, sortTargets } from './sort.ts';
 /** What the source of a target declares now, or why that cannot be deployed. */
 export type Declared = Outcome<GraphNode<OpenNeed>>;
 
-/** Yields each target whose declaration it needs, at most once, and goes on with the answer. */
+/** Yields each target whose declaration it needs, at most once, and resumes with that declaration. */
 type Reading<T> = Generator<string, T, Declared>;
 
 export interface ResolvedOrder {
-  /** What is deployed, each after those that it waits for. */
+  /** The targets to deploy, in dependency order. */
   readonly targets: readonly {
     readonly target: string;
     readonly after: readonly string[];
     readonly neededBy: readonly string[];
-    /** Admitted dependents that it leaves unserved until they are deployed too. Absent: none. */
+    /** Admitted dependents that this release cannot serve until they are deployed too. Absent means none. */
     readonly movesWith?: readonly string[];
   }[];
   readonly reused: readonly { readonly target: string; readonly neededBy: readonly string[] }[];
 }
 
-/** The deployments that bring `asked` up over what is admitted. The cost is linear in targets and dependencies. */
+/**
+ * The deployments needed to bring up `asked`, given what is admitted. The cost is linear in targets and dependencies.
+ */
 export function resolveGraph(
   asked: readonly string[],
   admitted: ReadonlyMap<string, GraphNode>,
@@ -35,9 +37,9 @@ class Resolver {
   readonly #admitted: ReadonlyMap<string, GraphNode>;
   readonly #chooser: Chooser;
   readonly #declared = new Map<string, Declared>();
-  /** Every target that was reached, with those that need it. The first of them is its way back to an asked one. */
+  /** Every target that was reached, with its dependents. The first dependent leads back to a requested target. */
   readonly #reached = new Map<string, Map<string, Need>>();
-  /** The releases that are to come. */
+  /** The releases that will be deployed. */
   readonly #coming = new Map<string, GraphNode>();
 
   constructor(asked: ReadonlySet<string>, admitted: ReadonlyMap<string, GraphNode>) {
@@ -61,7 +63,7 @@ class Resolver {
     return this.#asked.has(target) || !this.#admitted.has(target);
   }
 
-  /** The release that a target has once the command is through. */
+  /** The release that a target will have after the command. */
   *#release(target: string): Reading<Declared | Outcome<GraphNode>> {
     const admitted = this.#admitted.get(target);
     if (admitted !== undefined && !this.#asked.has(target)) return ok(admitted);
@@ -72,7 +74,7 @@ class Resolver {
 
   *#visit(target: string): Reading<Refusal | null> {
     const release = yield* this.#release(target);
-    // Nobody needs it, or that one would have been refused. Its own transaction says what is wrong.
+    // No target needs this one, or that dependent would have been refused. Its own transaction reports the error.
     if (!release.ok) return null;
     const dependencies: Dependency[] = [];
     for (const need of release.value.dependencies) {
@@ -88,7 +90,7 @@ class Resolver {
     return null;
   }
 
-  /** A provider that runs or comes anyway is reused. Only where none fits is the source of the others read. */
+  /** Reuses a provider that runs or is being deployed anyway. Reads the other candidates' sources only if none fits. */
   *#provider(target: string, need: OpenNeed): Reading<Outcome<string>> {
     const isThere = (name: string): boolean => this.#admitted.has(name) || this.#reached.has(name);
     const nodes: GraphNode<Need>[] = [];
@@ -107,7 +109,7 @@ class Resolver {
     return this.#chooser.only(target, need, [], nodes);
   }
 
-  /** Answers, by provider, the admitted dependents that must move with it. */
+  /** Returns, for each provider, the admitted dependents that must be deployed with it. */
   #checkClashes(): Outcome<ReadonlyMap<string, readonly string[]>> {
     const neighbours = new Neighbours();
     for (const node of [...this.#admitted.values(), ...this.#coming.values()]) neighbours.add(node);
@@ -147,7 +149,7 @@ class Resolver {
     return ok({ targets, reused });
   }
 
-  /** Puts the way from an asked target in front of a reason that begins with `target`. */
+  /** Prefixes a reason that begins with `target` with the path from a requested target. */
   #refuse(target: string, why: Refusal): Outcome<never> {
     const steps: string[] = [];
     for (let at = target; !this.#asked.has(at); ) {
@@ -175,7 +177,7 @@ function addOrdering(edges: Map<string, Precedence[]>, node: GraphNode, isIn: (t
   for (const later of node.before.filter(isIn)) push(edges, later, { to: node.target, label: 'comes after' });
 }
 
-/** Exactly these targets, providers first. It refuses nothing: of a cycle, one edge is left out. */
+/** Orders exactly these targets, providers first. It never refuses: a cycle is broken by dropping one edge. */
 export function orderAdmitted(targets: readonly string[], admitted: ReadonlyMap<string, GraphNode>): ResolvedOrder {
   const asked = new Set(targets);
   const edges = new Map<string, Precedence[]>();

@@ -1,12 +1,13 @@
-/** `to` goes before the target that has the edge. `label` stands between the two in a path. */
+/** `to` comes before the target that has the edge. `label` is printed between the two in a path. */
 export interface Precedence {
   readonly to: string;
   readonly label: string;
 }
 
 /**
- * Every target that `roots` reach, each after those that its edges lead to; otherwise in the order of `roots`. An edge
- * that closes a cycle is left out, and the first cycle is told as a path. The stack is a list, so no chain is too long.
+ * Topologically sorts every target reachable from `roots`, otherwise keeping the order of `roots`. An edge that closes
+ * a cycle is dropped, and the first cycle is returned as a path. It uses an explicit stack, so chains of any length
+ * work.
  */
 export function sortTargets(
   roots: Iterable<string>,

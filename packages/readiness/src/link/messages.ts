@@ -9,18 +9,18 @@ import {
 } from '../model/schemas.ts';
 import { digest, epoch, incarnation, keyId, name, publicKey, word } from '../model/words.ts';
 
-/** The most keys that a target's trust anchor holds: the one in use and those that retire. */
+/** The limit on keys in a target's trust anchor: the one in use and those being retired. */
 export const MAX_ANCHOR_KEYS = 4;
-/** The most incarnations that one batch tells about; longer news goes in several. */
+/** The limit on incarnations in one batch. Larger updates are split. */
 export const MAX_BATCH = 128;
-/** The observer says at least this often that it is there, in milliseconds. */
+/** The observer sends a heartbeat at least this often, in milliseconds. */
 export const HEARTBEAT_MS = 5_000;
-/** A link on which nothing was heard for this long is down, in milliseconds. */
+/** A link that is silent for this long counts as down, in milliseconds. */
 export const SILENCE_MS = 15_000;
 
 const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 
-/** What the authority instructs. The trust anchor is keyed by target, all else by incarnation. */
+/** The authority's requests to the observer. The trust anchor is keyed by target, everything else by incarnation. */
 export const observerRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('anchor'),
@@ -29,7 +29,7 @@ export const observerRequestSchema = z.discriminatedUnion('kind', [
     keys: z.array(z.strictObject({ keyId, publicKey })).max(MAX_ANCHOR_KEYS).readonly(),
   }),
   z.strictObject({ kind: z.literal('publish-expected'), incarnation, expected: expectedSchema }),
-  /** Only with what the driver observed: an issued activation alone cannot be published (I4). */
+  /** Requires the driver's observation: an activation that is only issued cannot be published (I4). */
   z.strictObject({
     kind: z.literal('publish-activation'),
     activation: activationSchema,
@@ -46,7 +46,7 @@ export const signedRequestSchema = z.strictObject({ header: headerSchema, reques
 /** Signed by the authority, first on each connection; the welcome answers its challenge. */
 export const helloSchema = z.strictObject({ header: headerSchema, challenge });
 
-/** Signed by the observer: who it is itself, and the authority's last sequence that it took. */
+/** Signed by the observer: its own identity, and the last sequence that it accepted from the authority. */
 export const welcomeSchema = z.strictObject({
   header: headerSchema,
   challenge,
@@ -61,7 +61,7 @@ export const ackSchema = z.strictObject({
   refusal: z.strictObject({ code: z.string().max(64), reason: z.string().max(8192) }).nullable(),
 });
 
-/** One incarnation as it stands. */
+/** The current status of one incarnation. */
 export const standingSchema = z.strictObject({
   incarnation,
   activation: word.nullable(),
@@ -80,8 +80,8 @@ export const standingSchema = z.strictObject({
 export type ObservedStatus = Readonly<z.infer<typeof standingSchema>>;
 
 /**
- * Signed by the observer: refreshes that changed nothing else, in one signature; or, after a hello, all that it holds
- * (`roster` up to and with `roster-end`). An empty one is a heartbeat.
+ * Signed by the observer. It holds either refreshes that changed nothing else, under one signature, or the full state
+ * after a hello (`roster` up to and including `roster-end`). An empty batch is a heartbeat.
  */
 export const batchSchema = z.strictObject({
   header: headerSchema,
@@ -101,5 +101,5 @@ export const LINK_SCHEMAS = {
 } as const;
 export type LinkLineType = keyof typeof LINK_SCHEMAS;
 
-/** One line: what it claims to be, and an envelope that is still to be opened. */
+/** One line: its claimed type, and an envelope that is not yet verified. */
 export const lineSchema = z.looseObject({ type: z.string().max(64), envelope: z.unknown().optional() });

@@ -2,7 +2,7 @@ import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@id
 import type { Expected, IncarnationKey } from './expected.ts';
 import { expectedSchema } from './schemas.ts';
 
-/** What Expected takes from a compiled plan. A whole plan fits; whatever else it holds stays behind. */
+/** What Expected needs from a compiled plan. A whole plan can be passed, and its other fields are ignored. */
 export interface PlanFacts {
   readonly fleet: string;
   readonly machine: string;
@@ -21,7 +21,7 @@ export interface PlanFacts {
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
 }
 
-/** What Expected takes from a sealed release. A whole sealed release fits. */
+/** What Expected needs from a sealed release. A whole sealed release can be passed. */
 export interface SealedFacts {
   readonly target: string;
   readonly plan: Digest;
@@ -87,8 +87,8 @@ export function deriveExpected(from: {
 }
 
 /**
- * The key that every record of an incarnation goes by. Throws `ZodError` for a document that is not a sanitized
- * Expected: what has a key has been checked.
+ * The key of every record of an incarnation. Throws `ZodError` unless the document is a sanitized Expected, so anything
+ * with a key has been validated.
  */
 export function incarnationKey(expected: Expected): IncarnationKey {
   const checked = expectedSchema.parse(expected);

@@ -10,13 +10,13 @@ export interface Expected {
   readonly fleet: string;
   readonly machine: string;
   readonly target: string;
-  /** From the second replica on, so that each has an incarnation of its own. */
+  /** Set from the second replica on, so that each replica has its own incarnation. */
   readonly replica?: number;
   readonly plan: Digest;
   readonly release: Digest;
   readonly build: Digest;
   readonly revision: string;
-  /** What the driver must observe to run. */
+  /** What the driver must observe running. */
   readonly runtime: {
     readonly driver: 'process';
     readonly executable: Digest;
@@ -35,7 +35,10 @@ export interface Expected {
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
 }
 
-/** One launch of an incarnation, minted before it. Public: the private key never leaves the activation directory. */
+/**
+ * One launch of an incarnation, created before the launch. It is public: the private key never leaves the activation
+ * directory.
+ */
 export interface Activation {
   readonly schema: 'idunn.activation/v1';
   readonly activation: string;
@@ -48,20 +51,20 @@ export interface Activation {
   readonly endpoint: { readonly host: string; readonly port: number } | null;
 }
 
-/** What the driver saw to run: the observer holds the presence against it. */
+/** What the driver observed running. The observer compares the presence with it. */
 export interface ObservedRuntime<Identity = RuntimeIdentity> {
   readonly identity: Identity;
   readonly executable: Digest;
-  /** Digest of argv as RFC 8785 JSON of its words. */
+  /** The digest of argv as an RFC 8785 JSON array. */
   readonly argv: Digest;
   readonly entry: { readonly device: string; readonly inode: string; readonly digest: Digest } | null;
   /**
-   * `waiting`: a launcher of Idunn's stands in this process and has not become the program yet; executable, argv and
-   * entry are the launcher's own. Absent once the program itself runs, and for every start without a gate.
+   * `waiting`: this process is still Idunn's launcher and has not yet executed the program, so executable, argv and
+   * entry are the launcher's. Absent once the program itself runs, and for every start without a gate.
    */
   readonly gate?: 'waiting';
-  /** How its manager's definition of it differs from what Idunn gave. Such a process is never admitted. */
+  /** How the service manager's definition of the process differs from Idunn's. Such a process is never admitted. */
   readonly changed?: string;
-  /** Why its manager could not be asked for that. */
+  /** Why the service manager could not be asked for its definition. */
   readonly unanswered?: string;
 }

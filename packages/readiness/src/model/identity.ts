@@ -7,11 +7,11 @@ export interface ProcessIdentity {
   readonly startTime: string;
   readonly bootId: string;
   readonly controlGroup: string | null;
-  /** The one that `pid` counts in: the daemon's. */
+  /** The pid namespace that `pid` belongs to, which is the daemon's. */
   readonly pidNamespace: string;
-  /** Its pid in a namespace of its own, where it speaks for itself. An attendant names `pid`. */
+  /** The pid in the program's own namespace, if the program reports its own presence. An attendant reports `pid`. */
   readonly inner?: number;
-  /** Who started it in the daemon's place, with that manager's name for it and id of this run. */
+  /** The service manager that started the process for the daemon, with its unit name and its id for this run. */
   readonly manager?: { readonly driver: string; readonly unit: string; readonly run: string };
 }
 
@@ -28,7 +28,7 @@ export const processIdentitySchema = z.strictObject({
   ),
 });
 
-/** A process of Windows. It and all that it starts stand in one job object. */
+/** A Windows process. It and all its descendants are in one job object. */
 export interface WindowsIdentity {
   readonly kind: 'windows-process';
   readonly pid: number;
@@ -49,7 +49,10 @@ export const windowsIdentitySchema = z.strictObject({
   user: z.string().min(1).max(256),
 });
 
-/** Tells one run of a program from every other. A union tagged by `kind`, with one member for each workload driver. */
+/**
+ * Distinguishes one run of a program from every other. A union tagged by `kind`, with one member for each workload
+ * driver.
+ */
 export type RuntimeIdentity = ProcessIdentity | WindowsIdentity;
 
 export const runtimeIdentitySchema = z.discriminatedUnion('kind', [
@@ -57,14 +60,14 @@ export const runtimeIdentitySchema = z.discriminatedUnion('kind', [
   windowsIdentitySchema,
 ]) satisfies z.ZodType<RuntimeIdentity>;
 
-// Only its driver opens an identity. Everybody else asks these questions, and a new driver adds its answers here.
+// Only an identity's own driver reads its fields. All other code uses these functions, which a new driver must extend.
 
 export const isSameRuntime = (one: RuntimeIdentity, other: RuntimeIdentity): boolean =>
   one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
 
 export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolean => identity.bootId === bootId;
 
-/** The driver's capability as it was at this start, which an earlier daemon may have made. */
+/** Reflects the driver's capability when this process started, possibly under an earlier daemon. */
 export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean =>
   identity.kind === 'windows-process' || identity.controlGroup !== null;
 

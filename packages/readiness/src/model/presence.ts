@@ -4,8 +4,8 @@ import type { IncarnationKey } from './expected.ts';
 export type PresenceState = 'warming' | 'active' | 'degraded' | 'failed';
 
 /**
- * A workload's own signed word about itself: a DSSE envelope with two signatures, the activation's key and the
- * service's enrolled signer. `header.subject` is the activation id, `header.sequence` rises, `header.issuer` is the
+ * A workload's signed report about itself: a DSSE envelope signed by both the activation's key and the service's
+ * enrolled signer. `header.subject` is the activation id, `header.sequence` rises, and `header.issuer` is the
  * activation's key id.
  */
 export interface Presence extends JsonObject {

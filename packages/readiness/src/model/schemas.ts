@@ -19,10 +19,7 @@ import {
 
 const endpoint = z.strictObject({ host, port });
 
-/**
- * Strict, and of words only: a host path, a user or a secret has no field to enter by, and no field would take it
- * (I4).
- */
+/** Strict, with restricted strings only: no field can carry a host path, a user or a secret (I4). */
 export const expectedSchema = z.strictObject({
   schema: z.literal('idunn.expected/v1'),
   fleet: name,

@@ -8,8 +8,8 @@ export const MAX_CAPABILITIES = 64;
 export const MAX_DETAIL_LENGTH = 1000;
 
 /**
- * A published word. It begins with a letter or digit and never climbs (`..`), so that no absolute path, home
- * directory or URL with a password can pass for one: only sanitized facts leave the authority (I4).
+ * A string that is safe to publish. It begins with a letter or digit and contains no `..`, so it cannot be an absolute
+ * path, a home directory or a URL with a password. Only sanitized facts leave the authority (I4).
  */
 export const word = z.string().regex(/^(?!.*\.\.)[A-Za-z0-9][A-Za-z0-9._:+/-]{0,199}$/);
 
@@ -23,7 +23,7 @@ export const digest = z.custom<Digest>(
 
 export const keyId = z.string().regex(/^ed25519:[0-9a-f]{32}$/);
 
-/** A raw Ed25519 public key: 32 bytes, base64 in its one spelling. */
+/** A raw Ed25519 public key: 32 bytes in canonical base64. */
 export const publicKey = z.string().regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/);
 
 const INCARNATION = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}@sha256:[0-9a-f]{64}$/;

@@ -11,7 +11,7 @@ import {
 import type { Presence } from '../model/presence.ts';
 import { presenceSchema } from '../model/schemas.ts';
 
-/** What was accepted of an activation before: a presence must go on from here. */
+/** What was last accepted from an activation. The next presence must continue from here. */
 export interface PresenceTrail {
   /** The last accepted sequence; 0 before the first. */
   readonly sequence: number;
@@ -30,11 +30,10 @@ export interface VerifiedPresence {
 }
 
 /**
- * Verifies a presence from an untrusted source. It must be signed by the activation's own key, which is its issuer,
- * and by the service's enrolled signer (I4); it must be meant for this fleet and machine and speak for this
- * activation; and its sequence must rise and its epoch not fall (I5). Refused as one of the kernel's `envelope-…`
- * codes, `presence-replayed` or `presence-epoch-fell`. Whether what it says agrees with what is expected is the
- * correlation's to judge.
+ * Verifies an untrusted presence. It must be signed by the activation's key, as issuer, and by the service's enrolled
+ * signer (I4). It must name this fleet, machine and activation. Its sequence must rise and its epoch must not fall
+ * (I5). Refused with one of the kernel's `envelope-…` codes, `presence-replayed` or `presence-epoch-fell`. The
+ * correlation checks whether its content matches Expected.
  */
 export function verifyPresence(want: {
   readonly envelope: unknown;
@@ -79,7 +78,7 @@ export function verifyPresence(want: {
 }
 
 /**
- * Whether a presence still counts: its age in milliseconds of the monotonic clock, against the contract's freshness. An
- * age below zero is another boot's and unknown, so it never counts (I10).
+ * Whether a presence's age, in monotonic milliseconds, is within the contract's freshness. A negative age comes from
+ * another boot and is unknown, so it is never fresh (I10).
  */
 export const isFresh = (ageMs: number, freshnessMs: number): boolean => ageMs >= 0 && ageMs <= freshnessMs;

@@ -4,7 +4,7 @@ import { incarnationKey } from '../model/derive-expected.ts';
 import type { IncarnationKey } from '../model/expected.ts';
 import { type AnchorRecord, type IncarnationRecord, MAX_INCARNATIONS, MAX_REPLACED, MAX_SPENT } from './records.ts';
 
-/** What a publication is judged by. */
+/** The state that a publication is checked against. */
 export interface PublicationView {
   readonly audience: Header['audience'];
   readonly incarnations: number;
@@ -12,7 +12,7 @@ export interface PublicationView {
   anchor(target: string): AnchorRecord | null;
 }
 
-/** What a request changes: one record, or nothing where it was so already. */
+/** What a request changes: one record, or nothing if it is already in effect. */
 export type PublicationChange =
   | { readonly kind: 'anchor'; readonly target: string; readonly next: AnchorRecord }
   | { readonly kind: 'incarnation'; readonly key: IncarnationKey; readonly next: IncarnationRecord | null }
@@ -21,7 +21,7 @@ export type PublicationChange =
 
 const NONE = ok<PublicationChange>({ kind: 'none' });
 
-/** Judges a signed request of the authority. Pure; a request that was carried out before is harmless (I6). */
+/** Decides on a signed request from the authority. Pure. Repeating a request is harmless (I6). */
 export function decidePublication(view: PublicationView, request: ObserverRequest): Outcome<PublicationChange> {
   switch (request.kind) {
     case 'anchor':
@@ -33,7 +33,7 @@ export function decidePublication(view: PublicationView, request: ObserverReques
     case 'demote':
       return demote(view, request);
     case 'withdraw':
-      // Only the record under this very key goes: an incumbent beside it is untouched (I7).
+      // Delete only the record under this exact key. The target's incumbent is untouched (I7).
       return view.incarnation(request.incarnation) === null
         ? NONE
         : ok({ kind: 'incarnation', key: request.incarnation, next: null });
@@ -84,7 +84,7 @@ function publishExpected(
   return ok({ kind: 'incarnation', key: incarnation, next });
 }
 
-/** The activation comes with what the driver observed of it: issued alone it establishes nothing (I4). */
+/** The activation comes with the driver's observation. An activation that is only issued establishes nothing (I4). */
 function publishActivation(
   view: PublicationView,
   { activation, observed }: Of<'publish-activation'>,
@@ -105,7 +105,10 @@ function publishActivation(
   });
 }
 
-/** The activation that was current makes room; it may come back, as when a candidate of the same build is given up. */
+/**
+ * Replaces the current activation. It may become current again, for example if a candidate of the same build is
+ * abandoned.
+ */
 function replace(record: IncarnationRecord, next: string): IncarnationRecord {
   const before = record.current?.activation.activation;
   if (before === next) return record;

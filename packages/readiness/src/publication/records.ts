@@ -5,7 +5,7 @@ import { keyId, publicKey, word } from '../model/words.ts';
 
 /** Most incarnations that one observer holds. */
 export const MAX_INCARNATIONS = 8_192;
-/** Most activations of one incarnation that may return; the oldest are spent. */
+/** The limit on replaced activations of one incarnation that may become current again. Older ones are spent. */
 export const MAX_REPLACED = 16;
 /** Most activations of one incarnation that are remembered as spent; the oldest are forgotten. */
 export const MAX_SPENT = 256;
@@ -15,7 +15,7 @@ export const incarnationRecordSchema = z.strictObject({
   schema: z.literal('idunn.observed-incarnation/v1'),
   expected: expectedSchema,
   current: z.strictObject({ activation: activationSchema, observed: observedRuntimeSchema }).nullable(),
-  /** Activations that another one took the place of: one may return, from where its presences were. Oldest first. */
+  /** Activations that were replaced, oldest first. One may become current again, continuing from its last presence. */
   replaced: z.array(word).max(MAX_REPLACED).readonly(),
   /** Activations that were demoted: they are never current again (I5). Oldest first. */
   spent: z.array(word).max(MAX_SPENT).readonly(),

@@ -29,7 +29,7 @@ export const hasGroup = (claim: Claim, name: string, claims: readonly Claim[]): 
   claim.needs.group !== null &&
   placedOn(name, othersThan(claim, claims)).some(({ needs }) => needs.group === claim.needs.group);
 
-/** The members that may take a service, the best first. Its present home is never among them. */
+/** The members that may take a service, best first. Its current home is never included. */
 export function choose(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): readonly string[] {
   const others = othersThan(claim, claims);
   return peers
@@ -44,7 +44,7 @@ export function choose(claim: Claim, peers: readonly SeenMember[], claims: reado
     .map(({ name }) => name);
 }
 
-/** Why nobody may take a service, or why `to` may not; `null` when one may. */
+/** Why no member may take a service, or why `to` may not. Returns `null` if one may. */
 export function whyNowhere(
   claim: Claim,
   to: string | null,
@@ -54,7 +54,7 @@ export function whyNowhere(
   const asked = peers.filter(({ member }) =>
     to === null ? member.wanted !== 'left' && member.name !== claim.home?.member : member.name === to,
   );
-  // A person who names a machine may try it again.
+  // An operator who names a machine may retry one that failed before.
   const judged = to === null ? claim : { ...claim, avoid: [] };
   const reasons = asked.map((peer) => ({ name: peer.member.name, why: whyIneligible(judged, peer, claims) }));
   if (reasons.some(({ why }) => why === null)) return null;

@@ -4,10 +4,13 @@ import type { Listed } from '../ports/bucket.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** A follower may still fetch one of these, and a taker may have named one before a late upload landed. */
+/**
+ * How many of the newest lists are kept. A follower may still fetch one, and a taker may have named one before a late
+ * upload landed.
+ */
 const NEWEST_LISTS = 16;
 
-/** All times are the store's, so a machine whose clock jumps deletes nothing early. */
+/** All times come from the object store's clock, so a machine whose clock jumps deletes nothing early. */
 export interface Retention {
   readonly nowMs: number;
   /** How far back a restore can go. */
@@ -17,12 +20,12 @@ export interface Retention {
 type Stored = Pick<Listed, 'key' | 'modifiedMs'>;
 const keysOf = (objects: readonly Stored[]): readonly string[] => objects.map(({ key }) => key);
 
-/** The number that follows `prefix` in a key; NaN if there is none, so that a foreign object stays. */
+/** The number that follows `prefix` in a key. Returns NaN if there is none, so that a foreign object is kept. */
 const numberAfter = (prefix: string, key: string): number => Number(/^\d+(?=\/|$)/.exec(key.slice(prefix.length))?.[0]);
 
 /**
- * Of a service's data, the stamps that were given up more than `keepMs` ago, oldest first. A later claim names only
- * what this one names, or a higher stamp, so a clean-up that comes late is harmless.
+ * The stamps of a service's data that were abandoned more than `keepMs` ago, oldest first. A later claim names only
+ * what this one names, or a higher stamp, so a late clean-up is harmless.
  */
 export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, keepMs }: Retention): readonly number[] {
   const spans = new Map<number, { readonly fromMs: number; readonly untilMs: number }>();
@@ -43,8 +46,8 @@ export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, k
 }
 
 /**
- * Of one store's lists under one stamp, oldest first. The newest stay. So do those that were current at a full hour of
- * the last day, or at a midnight within `keepMs`.
+ * Selects the lists to delete from one store under one stamp, oldest first. It keeps the newest, and those that were
+ * current at a full hour in the last day or at a midnight within `keepMs`.
  */
 export function listsToDelete(lists: readonly Stored[], { nowMs, keepMs }: Retention): readonly string[] {
   const isKept = ({ modifiedMs: fromMs }: Stored, index: number): boolean => {
@@ -55,14 +58,14 @@ export function listsToDelete(lists: readonly Stored[], { nowMs, keepMs }: Reten
   return keysOf(lists.slice(0, -NEWEST_LISTS).filter((list, index) => !isKept(list, index)));
 }
 
-/** What the lists of a service say. They must have been read after the claim. */
+/** What a service's lists reference. The lists must have been read after the claim. */
 export interface Naming {
   readonly blobs: ReadonlySet<string>;
   /** The newest list of each store under the claim's stamp, by store id. */
   readonly positions: ReadonlyMap<string, number>;
 }
 
-/** Blobs that no list names, and that none will: a blob's key says for which list it was uploaded. */
+/** The blobs that no list references and none ever will. A blob's key shows which list it was uploaded for. */
 export function blobsToDelete(
   claim: Claim,
   blobs: readonly Stored[],

@@ -20,7 +20,7 @@ function decide(e: ServiceEvidence): ServiceDecision {
   const live = liveTenure(e);
   if (live !== null) {
     if (isDeposed(e, live)) return record(live, { phase: 'fenced' });
-    // Without the bucket, the tenure's own copy of the claim is enough for all but a write.
+    // Without the bucket, the tenure's own copy of the claim is enough for everything except a write.
     const held = claim ?? live.claim;
     if (live.phase === 'arriving') return decideArriving(e, live, held);
     return live.phase === 'serving' ? decideServing(e, live, held) : decideLeaving(e, live, held);

@@ -1,12 +1,12 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { REGION_FORMAT, type RegionMember, type RegionRecord } from '../model/member.ts';
 
-/** What a machine says of itself when it joins, and at each start. */
+/** What a machine reports about itself when it joins, and at each start. */
 export type Applicant = Pick<RegionMember, 'name' | 'key' | 'identity' | 'address'>;
 
 /**
- * An identity is a list of ids, separated by spaces. One in common is enough, so that a part can be replaced. Where
- * both name a cloud instance, that alone decides: a network card can be moved to another instance.
+ * An identity is a space-separated list of ids. One shared id is enough, so that hardware parts can be replaced. If
+ * both name a cloud instance, that alone decides, because a network card can move to another instance.
  */
 export function isSameMachine(a: string, b: string): boolean {
   const [instance, other] = [a, b].map((identity) => identity.split(' ').find((id) => id.startsWith('aws-ec2:')));
@@ -35,7 +35,7 @@ export function joined(found: RegionMember | null, self: Applicant, run: string)
 /** The member record with this run in it. */
 export function enrolled(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
   if (found === null) return refused(noSuchMember(self.name));
-  // A run is one boot of one machine, so its identity needs no second look.
+  // A run is one boot of one machine, so its identity needs no second check.
   if (found.run !== run && !isSameMachine(found.identity, self.identity)) {
     return refused(refusal('copied-machine', `This is not the machine that joined the region as ${self.name}.`));
   }
@@ -48,7 +48,7 @@ export const noSuchMember = (name: string): Refusal => refusal('member-unknown',
 
 export const hasLeft = (name: string): Refusal => refusal('member-unknown', `${name} has left the region.`);
 
-/** A later wish ends what scaling began, so that a machine which a person drains is not given back. */
+/** A new `wanted` cancels a scale-in, so that a machine that an operator drains is not returned to the group. */
 export function withWanted(member: RegionMember, wanted: RegionMember['wanted']): RegionMember {
   const changed = { ...member, wanted };
   delete changed.isSpare;

@@ -5,7 +5,7 @@ import type { SeenMember } from '../ports/roster.ts';
 import { choose, hasGroup } from './choose.ts';
 import { isActive, shareOf, usedShare } from './room.ts';
 
-/** `rebalance = "auto"` moves something while two machines differ by more than this part of their memory. */
+/** `rebalance = "auto"` moves services while two machines differ by more than this fraction of their memory. */
 export const AUTO_REBALANCE_GAP = 0.25;
 
 export type MoveWish = RegionMember['moves'][number];
@@ -35,14 +35,17 @@ export function planDrain(
     });
 }
 
-/** The moves that even the members out, the most useful first. Only members that differ by over `gap` exchange any. */
+/**
+ * The moves that balance the members, most useful first. Services move only between members that differ by more than
+ * `gap`.
+ */
 export function planRebalance(peers: readonly SeenMember[], claims: readonly Claim[], gap = 0): readonly PlannedMove[] {
   const moves: PlannedMove[] = [];
   let planned: readonly Claim[] = claims.map((claim) => ({
     ...claim,
     next: claim.next ?? wishFor(claim, peers)?.to ?? null,
   }));
-  // A service that was given a `next` is not moved again, so this ends.
+  // A service that was given a `next` is not moved again, so this loop terminates.
   for (let move = bestMove(peers, planned, gap); move !== undefined; move = bestMove(peers, planned, gap)) {
     moves.push(move);
     planned = sent(planned, move.service, move.to);
@@ -60,7 +63,7 @@ function bestMove(peers: readonly SeenMember[], claims: readonly Claim[], gap: n
       const to = used.get(name);
       if (to === undefined || from.share - to.share <= gap || hasGroup(claim, name, claims)) return [];
       const gain = from.share - Math.max(from.share - shareOf(claim, from.peer), to.share + shareOf(claim, to.peer));
-      // A move cuts the service, so it must do more than exchange the roles of two nearly equal machines.
+      // A move interrupts the service, so it must do more than swap the roles of two nearly equal machines.
       if (gain < shareOf(claim, from.peer) / 2) return [];
       const move = { service: claim.service, stamp: claim.stamp, from: from.peer.member.name, to: name };
       return [{ move, fullness: from.share, gain }];

@@ -1,10 +1,10 @@
 import type { Claim } from '../model/claim.ts';
 import type { SeenMember } from '../ports/roster.ts';
 
-/** A member whose last beat is older takes nothing. */
+/** A member whose last beat is older than this takes no service. */
 export const FRESH_BEAT_MS = 15_000;
 
-/** What a service without a memory limit counts for when machines are compared, so that such services spread too. */
+/** The weight of a service without a memory limit when machines are compared, so that such services spread too. */
 const UNLIMITED_WEIGHT_BYTES = 128 * 1024 * 1024;
 
 export const isAlive = ({ member, beat, silentMs, ended }: SeenMember): boolean =>
@@ -27,7 +27,7 @@ const loadBytes = (name: string, claims: readonly Claim[]): number =>
 export const freeBytes = ({ member, beat }: SeenMember, claims: readonly Claim[]): number =>
   (beat === null ? 0 : beat.offer.memoryBytes - beat.offer.reservedBytes) - loadBytes(member.name, claims);
 
-/** The part of a member's memory that one service counts for; 1 is all of it. */
+/** The fraction of a member's memory that one service counts for. */
 export const shareOf = ({ needs }: Claim, { beat }: SeenMember): number =>
   (needs.memoryBytes || UNLIMITED_WEIGHT_BYTES) / (beat?.offer.memoryBytes || 1);
 

@@ -8,7 +8,10 @@ export type ScaleStep =
   | { readonly step: 'grow' }
   | { readonly step: 'drain' | 'keep' | 'shrink'; readonly machine: string };
 
-/** What `self` should ask of the group. One member asks: the first by name of those that are active, or alive. */
+/**
+ * What `self` should request from the scaling group. Only one member asks: the first by name of the active members, or
+ * else of the live ones.
+ */
 export function scaleStep(
   self: string,
   least: number,
@@ -29,7 +32,7 @@ export function scaleStep(
   );
   const isShort = living.length < least || lacksRoom || (headroomBytes(peers, claims) ?? -1) < 0;
 
-  // Only a drain that scaling began ends in a shrink: a person drains a machine to service it.
+  // Only a drain that scaling started ends in a shrink. An operator drains a machine for maintenance.
   const leaving = living.find(({ member }) => member.isSpare === true);
   if (leaving !== undefined) {
     const machine = leaving.member.name;
@@ -47,7 +50,10 @@ export function scaleStep(
   return spare === undefined ? null : { step: 'drain', machine: spare.member.name };
 }
 
-/** Nothing lies on this machine alone, and the others are enough and have a place for each of its services. */
+/**
+ * Whether a machine can go: it holds no service or data that exists only there, and the others suffice and have room
+ * for each of its services.
+ */
 function canGo(
   { member, beat }: SeenMember,
   least: number,
@@ -60,7 +66,7 @@ function canGo(
   return planDrain(member.name, others, claims).every(({ to }) => to !== null);
 }
 
-/** A service needs its former home until it has settled elsewhere, with a whole copy. */
+/** A service needs its former home until it has settled elsewhere, with a complete copy. */
 function stillNeeds(claim: Claim, name: string, peers: readonly SeenMember[]): boolean {
   if (claim.wanted === 'removed') return false;
   if (claim.home?.member === name || claim.next === name) return true;

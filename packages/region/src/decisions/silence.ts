@@ -5,14 +5,16 @@ import type { SeenMember } from '../ports/roster.ts';
 
 /** A silent machine's router must have given no answer for this long. */
 export const ROUTER_QUIET_MS = 10_000;
-/** For so long a question belongs to who asked it. */
+/** For this long, a question is reserved for the member that asked it. */
 export const QUESTION_MS = 300_000;
-/** The asker calls its driver only so early in that span that the call ends within it. */
+/** The asker calls its end driver only this early in that period, so that the call finishes within it. */
 const LAST_CALL_MS = 230_000;
-/** It then lets the others go first, because one of them may reach the switch that it does not. */
+/**
+ * After that period, the asker lets the others go first, because one of them may reach a power switch that it cannot.
+ */
 const OTHERS_FIRST_MS = 10_000;
 
-/** An end record, and for how long it has been as it is. */
+/** An end record, and how long it has been unchanged. */
 export interface KnownEnd {
   readonly record: EndRecord;
   readonly ageMs: number;
@@ -28,7 +30,10 @@ export interface SilenceFacts {
   /** For how long each member's router has been asked without an answer. */
   readonly routerQuietMs: ReadonlyMap<string, number>;
   readonly afterMs: number;
-  /** Between the ends of two machines. 0: the driver turns nothing off, so it may be asked about several. */
+  /**
+   * The pause between ending two machines. 0 means that the driver powers nothing off, so it may be asked about
+   * several.
+   */
   readonly pauseMs: number;
 }
 
@@ -36,11 +41,17 @@ export interface EndQuestion {
   readonly member: RegionMember;
   /** The run under which the question is recorded. */
   readonly run: string;
-  /** All that the answer proves. They began before the driver is called, so a machine that is off has ended them. */
+  /**
+   * All the runs that the answer proves ended. They began before the driver is called, so they have ended if the
+   * machine is off.
+   */
   readonly runs: readonly string[];
-  /** The open question there. */
+  /** The open question under that run, if any. */
   readonly open: KnownEnd | null;
-  /** It is this member's, so the driver may be called. Otherwise the question must be written first. */
+  /**
+   * Whether this member holds the question, so that it may call the driver. Otherwise the question must be written
+   * first.
+   */
   readonly isHeld: boolean;
 }
 
@@ -53,10 +64,11 @@ export function unprovenRuns(member: RegionMember, claims: readonly Claim[], end
   return [...new Set([member.run, ...named.sort()])].filter((run) => !endOf(ends, member.name, run)?.record.ended);
 }
 
-/** The one machine whose end this member should ask for now. Silence starts a question, never a take (R4). */
+/** The one machine whose end proof this member should request now. Silence starts a question, never a take (R4). */
 export function questionToAsk(facts: SilenceFacts): EndQuestion | null {
   const waitedMs = ({ open }: EndQuestion): number => open?.ageMs ?? Number.MAX_SAFE_INTEGER;
-  // Every member sorts alike, so that askers meet at one record, and a machine that cannot be ended starves no other.
+  // Every member sorts the same way, so that askers compete for one record, and a machine that cannot be ended starves
+  // no other.
   const [first] = facts.peers
     .flatMap((peer) => questionAbout(peer, facts) ?? [])
     .sort((a, b) => waitedMs(b) - waitedMs(a) || (a.member.name < b.member.name ? -1 : 1));
@@ -81,7 +93,7 @@ function questionAbout({ member, silentMs }: SeenMember, facts: SilenceFacts): E
   return isHeld || isFree ? { member, run, runs, open, isHeld } : null;
 }
 
-/** A driver ends one machine at a time, so that a fault of the askers cannot turn a region off. */
+/** The driver ends one machine at a time, so that a fault in the askers cannot power off a whole region. */
 function holdsBack({ record, ageMs }: KnownEnd, name: string, pauseMs: number): boolean {
   if (record.member === name || pauseMs === 0) return false;
   return record.ended === null ? ageMs < QUESTION_MS : record.ended.how !== 'person' && ageMs < pauseMs;

@@ -2,13 +2,13 @@ import type { Refusal } from '@idunn/kernel';
 import type { RegionMachineView, RegionView } from '../model/view.ts';
 import type { Trouble } from '../ports/claims.ts';
 
-/** A shorter absence, such as a restart of the daemon or a hiccup of the store, calls nobody. */
+/** A shorter absence, such as a daemon restart or a brief bucket outage, raises no incident. */
 const TROUBLE_AFTER_MS = 30_000;
 
 export interface TroubleFacts {
   readonly view: Omit<RegionView, 'troubles'>;
   readonly displaced: string | null;
-  /** What keeps this daemon from acting, or its scale program from working. */
+  /** What stops this daemon from acting, or its scale program from working. */
   readonly refusals: readonly (Refusal | null)[];
   readonly unreadable: readonly string[];
   /** What the engine's rounds threw. */
@@ -17,7 +17,9 @@ export interface TroubleFacts {
   readonly endFailures: ReadonlyMap<string, { readonly because: string }>;
 }
 
-/** What a person should look at. No detail holds a time, so a trouble stays the same while its cause does. */
+/**
+ * Problems that the operator should see. No detail contains a time, so a trouble stays the same while its cause does.
+ */
 export function memberTroubles(facts: TroubleFacts): Trouble[] {
   const { view, displaced, refusals, unreadable, faults, endFailures } = facts;
   const own = (code: string, detail: string): Trouble => ({ subject: view.machine, code, detail });

@@ -10,11 +10,11 @@ export interface ViewFacts {
   readonly peers: readonly SeenMember[];
   readonly claims: readonly Claim[];
   readonly ends: readonly KnownEnd[];
-  /** The members whose beats could not be read of late: their silence may be this machine's deafness. */
+  /** The members whose beats could not be read recently. Their silence may be this machine's fault. */
   readonly unread: ReadonlySet<string>;
-  /** Of silent members. */
+  /** Whether each silent member's router answers. */
   readonly routerAnswers: ReadonlyMap<string, boolean>;
-  /** What each living router said just now; `null` for one that did not answer. */
+  /** The stamps that each live router just reported, or `null` for one that did not answer. */
   readonly routerStamps?: ReadonlyMap<string, Readonly<Record<string, number>> | null>;
 }
 
@@ -63,7 +63,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     facts.routerStamps === undefined
       ? null
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
-  // Both times are the home's, so clocks that differ do not show.
+  // Both times come from the home's clock, so clock skew has no effect.
   const lagMs = beat && typeof sending?.untilMs === 'number' ? beat.atMs - sending.untilMs : null;
   return {
     service,
@@ -108,7 +108,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
 function homelessState(claim: Claim, { peers, claims, ends, unread }: ViewFacts): RegionServiceView['state'] {
   const { home } = claim;
   const isFree = home === null || Boolean(endOf(ends, home.member, home.run)?.record.ended);
-  // A member that booted again takes its own claims back.
+  // A member that has rebooted takes its own claims back.
   const isBack = peers.some((peer) => peer.member.name === (home?.member ?? claim.source?.from) && isAlive(peer));
   const isUnplaced =
     isFree && !isBack && unread.size === 0 && whyNowhere({ ...claim, avoid: [] }, null, peers, claims) !== null;

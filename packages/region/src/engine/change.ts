@@ -3,7 +3,7 @@ import { KEYS } from '../model/keys.ts';
 import { regionSchema } from '../model/member.ts';
 import { attemptWrite, readRecord, settleWrite, type WritePorts } from './write.ts';
 
-/** How long a change is tried while the bucket loses answers, or others win. */
+/** How long a change is retried while the bucket's replies are lost or other writers win. */
 const CHANGE_WITHIN_MS = 10_000;
 
 export interface ChangePorts extends WritePorts {
@@ -14,8 +14,8 @@ export const unreachable = (because: string): Outcome<never> =>
   refused(refusal('bucket-unreachable', `The region's bucket did not answer: ${because}.`));
 
 /**
- * Reads a record, writes what `change` makes of it, and begins anew when another wrote first. `change` answers the
- * record that it was given when nothing is to do, which also ends a write that landed and was replaced at once.
+ * Reads a record, writes the result of `change`, and retries if another writer was first. `change` returns the same
+ * record if there is nothing to do. That also completes a write that landed and was replaced at once.
  */
 export async function changeRecord<T extends { readonly write: string }>(
   ports: ChangePorts,
@@ -40,9 +40,9 @@ export async function changeRecord<T extends { readonly write: string }>(
 }
 
 /**
- * Gives the region's record a new version after a member or an end record changed. Every daemon reads that one record
- * each second, and lists the others only then. A write that loses was overtaken by one that says the same, and one
- * that fails is made up for by the periodic listing.
+ * Bumps the version of the region's record after a member or an end record changed. Every daemon reads that record each
+ * second, and lists the others only when it changes. A lost race is harmless, because the winning write has the same
+ * effect. The periodic listing covers a failed write.
  */
 export async function announceChange({ bucket, ids }: ChangePorts): Promise<void> {
   const read = await readRecord(bucket, KEYS.region, regionSchema);

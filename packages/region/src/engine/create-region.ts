@@ -11,7 +11,7 @@ import { Members } from './members/members.ts';
 import { timedBucket } from './members/timed-bucket.ts';
 import { UPKEEP_EVERY_MS, Upkeep } from './members/upkeep.ts';
 
-/** How long a look waits for the bucket. The routers are asked after that, for 2 s at most. */
+/** How long `look` waits for the bucket. It then queries the routers, for at most 2 s. */
 const LOOK_WITHIN_MS = 1_000;
 
 /** One machine's part in a region: the members' engine and the claims' engine over one bucket. */
@@ -61,7 +61,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   }
 
   async function look(): Promise<RegionView> {
-    // `drain` looks several times a second. Those requests would lengthen the very cut that it waits for.
+    // `drain` calls this several times a second. Those requests would lengthen the cut that it is waiting for.
     await claims.afterCuts(LOOK_WITHIN_MS);
     const read = Promise.withResolvers<unknown>();
     const withdraw = ports.timers.after(LOOK_WITHIN_MS, () => read.resolve(null));

@@ -9,7 +9,7 @@ export interface JoinedRegion {
   readonly name: string;
 }
 
-/** Makes the region, and this machine its first member. Repeated, it finishes what was interrupted. */
+/** Creates the region, with this machine as its first member. Running it again finishes an interrupted attempt. */
 export async function foundRegion(ports: ChangePorts, name: string, self: Applicant): Promise<Outcome<JoinedRegion>> {
   const members = await ports.bucket.list(KEYS.members);
   if (members.kind === 'unknown') return unreachable(members.because);

@@ -32,8 +32,8 @@ export interface RecordWrite<T> {
 export type WriteResult<T> =
   | { readonly kind: 'won'; readonly version: string }
   /**
-   * The object is another's now, so this write cannot land any more. After a lost answer it may have landed and been
-   * replaced since: decide from `found`, which is `null` when the object is gone or unreadable.
+   * Another writer has changed the object, so this write can no longer land. After a lost reply, it may have landed and
+   * been replaced since. Decide from `found`, which is `null` if the object is gone or unreadable.
    */
   | { readonly kind: 'lost'; readonly found: VersionedRecord<T> | null }
   /** It may have landed, and may still land. Only the same write again, or a changed object, settles it. */
@@ -55,7 +55,7 @@ export async function readRecord<T>(
   return read.kind === 'seen' ? openRecord(key, read.value, schema) : read;
 }
 
-/** One request, and one reading back unless it was accepted. */
+/** Sends one request, and reads the object back unless the write was accepted. */
 export async function attemptWrite<T extends { readonly write: string }>(
   bucket: Bucket,
   { key, schema, record, over }: RecordWrite<T>,
@@ -69,7 +69,7 @@ export async function attemptWrite<T extends { readonly write: string }>(
   const read = await bucket.get(key);
   if (read.kind === 'unknown') return { kind: 'unsettled', because: read.because };
   if ((read.kind === 'seen' ? read.value.version : null) === over) {
-    // The old record proves nothing: the request may still be on its way.
+    // Seeing the old record proves nothing, because the request may still be in flight.
     return { kind: 'unsettled', because: answer.kind === 'unknown' ? answer.because : `${key} is being written` };
   }
   const found = read.kind === 'seen' ? openRecord(key, read.value, schema) : read;

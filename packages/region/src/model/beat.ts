@@ -1,18 +1,18 @@
 import { z } from 'zod';
 import { nameSchema, positionsSchema, stampSchema, wallSchema, writeShape } from './words.ts';
 
-/** How the copying of a home's data stands. */
+/** The progress of copying a home's data to the bucket. */
 export const sendingSchema = z.strictObject({
   /** The bucket holds a restorable copy under this stamp. */
   whole: z.boolean(),
-  /** Of a full copy that is under way, where it is known. */
+  /** The progress of a full copy in progress, if known. */
   percent: z.number().nullable(),
   positions: positionsSchema,
-  /** `positions` hold everything that was committed before then; it goes on rising while nobody writes. */
+  /** `positions` cover everything committed before this time. It keeps rising while nothing is written. */
   untilMs: wallSchema.nullable(),
-  /** Where files are copied at intervals: no store is late before then. */
+  /** For files that are copied at intervals: no store is overdue before this time. */
   dueMs: wallSchema.optional(),
-  /** Why the copying stands still, or must begin anew. */
+  /** Why the copying is stalled or must restart. */
   problem: z.string().max(4_096).nullable(),
 });
 export type Sending = z.infer<typeof sendingSchema>;
@@ -21,16 +21,16 @@ export type Sending = z.infer<typeof sendingSchema>;
 export const hostedSchema = z.strictObject({
   service: nameSchema,
   stamp: stampSchema,
-  /** The `write` of the claim as this member knows it. Whoever knows another reads the claim. */
+  /** The `write` of the claim as this member knows it. A member that knows a different one rereads the claim. */
   claim: nameSchema,
   state: z.enum(['arriving', 'serving', 'leaving', 'down', 'failing']),
   sending: sendingSchema.nullable(),
-  /** The last move that this member ended, for `drain` and `status`. */
+  /** The last move that arrived at this member, for `drain` and `status`. */
   arrival: z.strictObject({ startMs: z.number(), bytes: z.number() }).nullable(),
 });
 export type Hosted = z.infer<typeof hostedSchema>;
 
-/** A copy that the member keeps of another's service. */
+/** A copy that the member keeps of another member's service. */
 export const followedSchema = z.strictObject({
   service: nameSchema,
   stamp: stampSchema,
@@ -42,7 +42,7 @@ export const followedSchema = z.strictObject({
 });
 export type FollowedCopy = z.infer<typeof followedSchema>;
 
-/** What the clients of a service met when it last left this member. */
+/** What a service's clients experienced when it last left this member. */
 export const cutSchema = z.strictObject({
   service: nameSchema,
   /** The stamp that was released. */
@@ -64,7 +64,7 @@ export const keptSchema = z.strictObject({
 });
 export type Kept = z.infer<typeof keptSchema>;
 
-/** What a member says of its services. */
+/** What a member reports about its services. */
 export const reportShape = {
   services: z.array(hostedSchema).max(1_000).readonly(),
   copies: z.array(followedSchema).max(1_000).readonly(),
@@ -78,16 +78,16 @@ export const offerSchema = z.strictObject({
   memoryBytes: z.int().nonnegative(),
   /** What its services outside the region reserve. */
   reservedBytes: z.int().nonnegative(),
-  /** How many services it has outside the region. Scaling gives back only a machine that says 0. */
+  /** How many services it has outside the region. Scaling removes only a machine that reports 0. */
   ownServices: z.int().nonnegative().exactOptional(),
   /** Of the interpreters and users that the claims name, those that it lacks. */
   lacks: z.array(nameSchema).max(1_000).readonly(),
-  /** An update of Idunn stands, so it takes part in no move. */
+  /** An update of Idunn is in progress, so the member takes part in no move. */
   updating: z.boolean(),
 });
 export type Offer = z.infer<typeof offerSchema>;
 
-/** A member's sign of life. It is information, never a right (R4). */
+/** A member's heartbeat. It only informs, and never grants anything (R4). */
 export const beatSchema = z.strictObject({
   schema: z.literal('idunn.beat/v1'),
   ...writeShape,

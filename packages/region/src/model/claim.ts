@@ -10,7 +10,7 @@ import {
   writeShape,
 } from './words.ts';
 
-/** What a home's data is made from (R5). */
+/** Where a home's data comes from (R5). */
 export const sourceSchema = z.strictObject({
   /** `released`: by the last home. `ended`: it has an end proof. `rebooted`: it was an earlier run of this member. */
   how: z.enum(['released', 'ended', 'rebooted']),
@@ -18,7 +18,7 @@ export const sourceSchema = z.strictObject({
   from: nameSchema,
   /** The newest restorable copy before this stamp; `null` only after a reboot that came before any copy was whole. */
   copy: copySchema.nullable(),
-  /** A database that carries this marker is the source, on whichever machine it lies (R7). */
+  /** A database that carries this marker is the source, on whichever machine it is stored (R7). */
   marker: nameSchema.nullable(),
   /** The run whose end proof the taker cites. */
   proof: runSchema.nullable(),
@@ -53,7 +53,7 @@ export const claimSchema = z.strictObject({
   /** The digest of the package that was last admitted. */
   release: digestSchema,
   needs: needsSchema,
-  /** `null` until the first home has given way. */
+  /** `null` while the service still has its first home. */
   source: sourceSchema.nullable(),
   /** Only a service that is wanted `running` is started. One that is `held` stays where it is. */
   wanted: z.enum(['running', 'down', 'held', 'removed']),
@@ -63,7 +63,10 @@ export const claimSchema = z.strictObject({
   attempts: z.int().nonnegative(),
   /** How long the program's start took when it last arrived. */
   startMs: z.number().exactOptional(),
-  /** From the last take to the admission; `null` where no one daemon saw both. The old home adds it to its cut. */
+  /**
+   * The time from the last take to the admission, or `null` if no single daemon saw both. The old home adds it to its
+   * cut.
+   */
   arrivalMs: z.number().nullable().exactOptional(),
   losses: z.array(lossSchema).max(LOSSES_KEPT).readonly(),
 });

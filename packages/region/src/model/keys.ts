@@ -1,6 +1,6 @@
 import type { Run } from './words.ts';
 
-/** Where everything lies in the bucket. */
+/** The keys of everything in the bucket. */
 export const KEYS = {
   region: 'region',
   members: 'members/',
@@ -16,6 +16,6 @@ export const KEYS = {
   blobs: (service: string): string => `blobs/${service}/`,
   /** Only the home of a stamp writes beneath it (R3). */
   data: (service: string, stamp: number): string => `data/${service}/${stamp}/`,
-  /** Where the test of the store writes. */
+  /** Where the object store's race test writes. */
   raceTests: 'race-tests/',
 } as const;

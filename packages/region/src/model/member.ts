@@ -18,15 +18,15 @@ export const memberSchema = z.strictObject({
   name: nameSchema,
   /** The raw public key, in base64, with which it signs the builds that it exports. */
   key: nameSchema,
-  /** Of the hardware or the cloud instance: a copied disk has the key, but another identity. */
+  /** Identifies the hardware or the cloud instance. A copied disk has the same key but a different identity. */
   identity: nameSchema,
   /** Where the other members reach its router, as `HOST:PORT`. */
   address: nameSchema,
   run: nameSchema,
   wanted: z.enum(['active', 'draining', 'left']),
-  /** Scaling began its drain, and gives it back afterwards. */
+  /** Scaling started this member's drain, and removes the machine afterwards. */
   isSpare: z.literal(true).exactOptional(),
-  /** Moves away from it that were asked for: the member that is to take each service, or `null` for the best one. */
+  /** Requested moves away from this member. `to` is the destination, or `null` for the best member. */
   moves: z
     .array(z.strictObject({ service: nameSchema, stamp: z.int().min(1), to: nameSchema.nullable() }))
     .max(1_000)

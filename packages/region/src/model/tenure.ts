@@ -5,22 +5,27 @@ import { OWN_RUN_KIND } from './own-run.ts';
 import { nameSchema } from './words.ts';
 
 /**
- * This machine's own record of the last claim that it held of a service. Within one run it lets a restarted daemon go
- * on without the bucket: the claim can have left only by a release, and `releasing` is durable before one is sent (R1).
+ * This machine's own record of the last claim that it held for a service. Within one run, it lets a restarted daemon
+ * continue without the bucket. The claim can only have left by a release, and `releasing` is durable before one is sent
+ * (R1).
  */
 export const tenureSchema = z.strictObject({
   schema: z.literal('idunn.tenure/v1'),
   run: nameSchema,
   /**
-   * `arriving`: the data is in place. `leaving`: the program ends, and may still come back. `releasing`: it never runs
-   * under this stamp again. `fenced`: the same, without a release. `gone`: the data has left the service's place.
+   * `arriving`: the data is in place. `leaving`: the program is stopping, and may still come back. `releasing`: it
+   * never runs under this stamp again. `fenced`: the same, but without a release. `gone`: the data was moved out of the
+   * service's location.
    */
   phase: z.enum(['arriving', 'serving', 'leaving', 'releasing', 'fenced', 'gone']),
-  /** As it was when the phase began; from `releasing` on, the open claim that is to replace it. */
+  /** The claim when the phase began. From `releasing` on, the open claim that will replace it. */
   claim: claimSchema,
   /** The service was admitted here, so this machine's records say what the operator wants of it. */
   ran: z.boolean(),
-  /** What those records said when the tenure began. It may be left over from an earlier one, but a change is not. */
+  /**
+   * What those records showed when the tenure began. The value may be left over from an earlier tenure, but a later
+   * change is not.
+   */
   found: claimSchema.shape.wanted.exactOptional(),
 });
 export type Tenure = z.infer<typeof tenureSchema>;

@@ -4,7 +4,10 @@ import type { Claim, Loss, Source } from './claim.ts';
 import type { EndRecord } from './ended.ts';
 import type { RegionMember } from './member.ts';
 
-/** The region as one member knows it. It is plain JSON; `…AgoMs` and `…ForMs` are spans, other times a wall clock's. */
+/**
+ * The region as one member knows it, as plain JSON. `…AgoMs` and `…ForMs` are durations, and other times are wall-clock
+ * times.
+ */
 export interface RegionView {
   /** `null` until the bucket has answered. */
   readonly name: string | null;
@@ -33,7 +36,7 @@ export interface RegionMachineView {
   /** `joined`: it has never sent a beat. `ended`: its last run has an end proof. `unknown`: its beat cannot be read. */
   readonly state: 'alive' | 'silent' | 'ended' | 'joined' | 'unknown';
   readonly silentForMs: number;
-  /** Of a silent machine: whether its router still answers. `null`: it was not asked. */
+  /** For a silent machine, whether its router still answers. `null` if it was not asked. */
   readonly routerAnswers: boolean | null;
   /** The question about its last run, and the proof. */
   readonly end: Pick<EndRecord, 'asked' | 'ended'> | null;
@@ -41,7 +44,7 @@ export interface RegionMachineView {
   /** The services whose claims name it. */
   readonly services: readonly string[];
   readonly memoryBytes: number | null;
-  /** Of its memory, the part that no service reserves. */
+  /** The percentage of its memory that no service reserves. */
   readonly freePercent: number | null;
   readonly kept: readonly Kept[];
 }
@@ -53,21 +56,24 @@ export interface RegionServiceView {
   readonly home: string | null;
   readonly next: string | null;
   readonly wanted: Claim['wanted'];
-  /** What a living home says. `unknown`: it says nothing. `unplaced`: it has no home, and nobody is eligible. */
+  /**
+   * What a live home reports. `unknown`: it reports nothing. `unplaced`: the service has no home, and no member is
+   * eligible.
+   */
   readonly state: Hosted['state'] | 'open' | 'unplaced' | 'unknown';
   readonly settled: boolean;
-  /** Why a move that is wanted has no machine to go to; otherwise `null`. */
+  /** Why a requested move has no destination, or else `null`. */
   readonly stays: string | null;
-  /** The bucket holds everything up to then. `null`: the home has named no copy. */
+  /** The age of the bucket's copy. `null` if the home has reported no copy. */
   readonly copiedAgoMs: number | null;
   /** A full copy is under way. */
   readonly firstCopy: { readonly percent: number | null } | null;
   readonly copyProblem: string | null;
-  /** What living members keep of it. */
+  /** The copies that live members keep of the service. */
   readonly copies: readonly ({ readonly machine: string } & Pick<FollowedCopy, 'state' | 'problem'>)[];
   /** How it came to its home. */
   readonly came: (Pick<Source, 'how' | 'from' | 'atMs'> & { readonly copiedUntilMs: number | null }) | null;
-  /** Of the move to this stamp: what the old home's clients met, and what the new home did. */
+  /** For the move to this stamp: what the old home's clients experienced, and what the new home did. */
   readonly cut: Pick<Cut, 'cutMs' | 'held' | 'failed'> | null;
   readonly arrival: Hosted['arrival'];
   /** `exact`: the old data was seen again, and `untilMs` is its last write. */

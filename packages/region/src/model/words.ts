@@ -1,12 +1,12 @@
 import { type Digest, isDigest } from '@idunn/kernel';
 import { z } from 'zod';
 
-/** The words that the bucket's records share. */
+/** Schemas that the bucket's records share. */
 export const nameSchema = z.string().min(1).max(512);
 export const stampSchema = z.int().min(1);
 export const digestSchema = z.custom<Digest>((value) => typeof value === 'string' && isDigest(value), 'not a digest');
 
-/** Milliseconds of a wall clock. They are for people, and decide nothing (R9). */
+/** Wall-clock milliseconds. They are for display and decide nothing (R9). */
 export const wallSchema = z.number();
 
 /** One boot of a member. `run` is the kernel's boot id. */
@@ -35,5 +35,5 @@ export const needsSchema = z.strictObject({
 });
 export type Needs = z.infer<typeof needsSchema>;
 
-/** Every record carries a fresh random id, by which its writer knows it again after a lost answer. */
+/** Every record carries a fresh random id, so that its writer can recognize it after a lost reply. */
 export const writeShape = { write: nameSchema };

@@ -6,12 +6,12 @@ export interface BucketObject {
   readonly version: string;
 }
 
-/** What must lie under a key for a write to happen: nothing, or exactly this version. */
+/** The precondition of a write: the key is absent, or holds exactly this version. */
 export type Condition = { readonly absent: true } | { readonly version: string };
 
 export type PutAnswer =
   | { readonly kind: 'written'; readonly version: string }
-  /** The store said that the condition does not hold. An earlier request of the same writer may be why. */
+  /** The object store reported that the condition failed. The cause may be an earlier request by the same writer. */
   | { readonly kind: 'refused' }
   /** The write may have happened, and may still happen. */
   | { readonly kind: 'unknown'; readonly because: string };
@@ -24,7 +24,9 @@ export interface Listed {
   readonly modifiedMs: number;
 }
 
-/** Small records in the region's bucket. Every call is one request with a deadline, and is never repeated by itself. */
+/**
+ * Small records in the region's bucket. Every call is one request with a deadline, and is never retried automatically.
+ */
 export interface Bucket {
   get(key: string): Promise<Evidence<BucketObject>>;
   put(key: string, bytes: Uint8Array, condition: Condition): Promise<PutAnswer>;
@@ -32,9 +34,9 @@ export interface Bucket {
   list(prefix: string): Promise<Evidence<readonly Listed[]>>;
 }
 
-/** The same bucket for what is large. Drivers use it; no decision does. */
+/** The same bucket, for large objects. Only drivers use it, never decisions. */
 export interface BlobBucket extends Bucket {
-  /** Stores a file or a stream of any size. A key names one content for ever, so a repeat is harmless. */
+  /** Stores a file or a stream of any size. A key's content never changes, so a retry is harmless. */
   upload(
     key: string,
     content: { readonly file: string } | AsyncIterable<Uint8Array>,
@@ -46,7 +48,7 @@ export interface BlobBucket extends Bucket {
     range?: readonly [number, number],
     signal?: AbortSignal,
   ): Promise<Evidence<AsyncIterable<Uint8Array>>>;
-  /** Inside the store, at any size. */
+  /** Copies an object of any size within the object store. */
   copy(from: Listed, to: string): Promise<Outcome<'copied'>>;
   /** The names of the "directories" directly beneath `prefix`. */
   folders(prefix: string): Promise<Evidence<readonly string[]>>;

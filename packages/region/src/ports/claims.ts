@@ -1,7 +1,7 @@
 import type { HomePort } from '@idunn/authority';
 import type { Claim, Loss } from '../model/claim.ts';
 
-/** Something that a person should look at. It stands as long as its cause is listed. */
+/** A problem that the operator should see. It stays open as long as its cause is listed. */
 export interface Trouble {
   /** A service, or a member. */
   readonly subject: string;
@@ -15,14 +15,14 @@ export type MoveEvent = { readonly service: string; readonly stamp: number } & (
   | { readonly event: 'taken'; readonly from: string; readonly how: 'released' | 'ended' | 'rebooted' }
   | { readonly event: 'settled' }
   | { readonly event: 'loss'; readonly loss: Loss }
-  /** This machine found that it is home no more, although it released nothing. */
+  /** This machine found that it is no longer the home, although it released nothing. */
   | { readonly event: 'fenced' }
 );
 
 /** The claims' engine: it holds, releases and takes this machine's services, and keeps its copies and edges. */
 export interface Claims {
   readonly home: HomePort;
-  /** Reads this machine's own records. `home` answers from then on, also without the bucket. */
+  /** Reads this machine's own records. After that, `home` works even without the bucket. */
   start(): Promise<void>;
   stop(): Promise<void>;
   /** Every claim as it was last read. */

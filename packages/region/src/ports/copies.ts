@@ -2,11 +2,14 @@ import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Kept, Sending } from '../model/beat.ts';
 import type { Copy } from '../model/words.ts';
 
-/** A row of Idunn's in every database of a service. It travels with the data, in the order of the program's writes. */
+/**
+ * A row that Idunn keeps in every database of a service. It is copied with the data, in order with the program's
+ * writes.
+ */
 export interface Mark {
   /** The stamp under which this machine's data counts (R7). */
   readonly stamp: number;
-  /** Fresh for a release or a reboot: the last write, by which the data is known again. */
+  /** A fresh id for a release or a reboot. It is the last write, and identifies the data later. */
   readonly marker: string | null;
   /** The package whose program may have written last. */
   readonly release: Digest;
@@ -20,18 +23,18 @@ export interface Following {
   readonly problem: string | null;
 }
 
-/** `warm` looks every 5 s and serves a failover. `close` looks every 50 ms and serves a planned move. */
+/** `warm` polls every 5 s and is for a failover. `close` polls every 50 ms and is for a planned move. */
 export type FollowPace = 'warm' | 'close';
 
 export interface InstallRequest {
   readonly stamp: number;
-  /** Exactly this, never less and never more (R5). `null`: only data with `marker` will do. */
+  /** Install exactly this copy, neither older nor newer (R5). With `null`, only data with `marker` is acceptable. */
   readonly copy: Copy | null;
-  /** Local data that carries it is the source, and nothing is fetched. */
+  /** Local data that carries this marker is the source, and nothing is fetched. */
   readonly marker: string | null;
   /** The copy must carry `marker` too, because it was released. */
   readonly released: boolean;
-  /** For the mark of data that carries none, such as files alone. */
+  /** The release to put in the mark if the data has no mark, as with file-only stores. */
   readonly release: Digest;
 }
 
@@ -47,23 +50,26 @@ export interface Installed {
  * package. Every call is safe to repeat, also after the death of the daemon or the machine.
  */
 export interface Copies {
-  /** The mark of the data in the service's own place. `absent`: no data, no mark, or stores that disagree. */
+  /** The mark of the data in the service's own location. `absent` means no data, no mark, or stores that disagree. */
   mark(service: string): Promise<Evidence<Mark>>;
-  /** Durable when it answers. The program may be running. */
+  /** The mark is durable when this returns. The program may be running. */
   writeMark(service: string, mark: Mark): Promise<Outcome<'written'>>;
 
-  /** Copies the data to the path of `stamp` from now on. `source`: what that path may begin with. */
+  /** Starts copying the data to the path of `stamp`. `source` is a copy that this path may start from. */
   send(service: string, stamp: number, source: Copy | null): Promise<Outcome<'sending'>>;
-  /** From a local copy of what the copiers last said; `null` when nothing is sent. */
+  /** The copiers' last report, from a local cache. Returns `null` if nothing is being sent. */
   sending(service: string): (Sending & { readonly stamp: number }) | null;
-  /** Called again and again while a release is near, so that files which are copied at intervals catch up before it. */
+  /** Called repeatedly before a release, so that files that are copied at intervals catch up in time. */
   hasten?(service: string): void;
   /**
-   * Called when no program writes. Writes `mark`, stores everything, sees the bucket list it, and sees the copiers
-   * gone (R3). It is refused within `withinMs`; `send` then takes the copying up again.
+   * Call this while no program writes. It writes `mark`, uploads everything, confirms that the bucket lists it, and
+   * confirms that the copiers have exited (R3). A refusal comes within `withinMs`, and `send` then resumes the copying.
    */
   finish(service: string, mark: Mark, withinMs: number): Promise<Outcome<Copy>>;
-  /** Ends the service's copiers and followers without a flush, sees them gone, and drops a followed copy. */
+  /**
+   * Stops the service's copiers and followers without a flush, confirms that they have exited, and drops a followed
+   * copy.
+   */
   halt(service: string): Promise<Outcome<'halted'>>;
 
   /** The newest restorable copy under `stamp`; `absent` when there is none. */
@@ -71,13 +77,13 @@ export interface Copies {
   /** Whether the local data holds all of `copy`, which it sent itself. A power cut can leave the disk behind (R7). */
   reaches(service: string, copy: Copy): Promise<Evidence<boolean>>;
 
-  /** Keeps a copy under a temporary name up with `stamp`. A follower that fails begins anew by itself. */
+  /** Keeps a copy under a temporary name up to date with `stamp`. A follower that fails restarts by itself. */
   follow(service: string, stamp: number, pace: FollowPace): Promise<Outcome<'following'>>;
   following(service: string): Following | null;
   /**
-   * Called when no program runs. Data that carries `stamp` already is left alone. Otherwise it puts the source in the
-   * service's place, from a followed copy where that helps, and marks it with `stamp` and no marker. Other data that
-   * lay there is set aside.
+   * Call this while no program runs. Data that already carries `stamp` is left alone. Otherwise it installs the source
+   * in the service's location, using a followed copy if that helps, and marks it with `stamp` and no marker. Any other
+   * data there is set aside.
    */
   install(service: string, request: InstallRequest): Promise<Outcome<Installed>>;
 
@@ -86,11 +92,11 @@ export interface Copies {
    * background, and deleted after some days if they are equal. With `null` it may hold writes that no copy has.
    */
   setAside(service: string, released: Copy | null): Promise<Outcome<'set-aside'>>;
-  /** What was set aside and waits for a person. */
+  /** Data that was set aside and waits for the operator. */
   kept(): readonly Kept[];
   /** Deletes what is kept of a service. */
   dismiss(service: string): Promise<Outcome<'dismissed'>>;
 
-  /** Told when `sending`, `following` or `kept` of a service would answer something that matters. */
+  /** Calls `listener` when a service's `sending`, `following` or `kept` changes in a way that matters. */
   subscribe(listener: (service: string) => void): void;
 }

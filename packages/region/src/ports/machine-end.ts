@@ -4,7 +4,7 @@ import type { RegionMember } from '../model/member.ts';
 /** Proves the end of another machine. */
 export interface MachineEnd {
   readonly how: 'program' | 'aws-ec2';
-  /** Only `seen` is a proof. Whatever else a driver meets is `unknown` (R4). */
+  /** Only `seen` is a proof. Every other outcome is `unknown` (R4). */
   prove(member: Pick<RegionMember, 'name' | 'identity'>): Promise<Evidence<'off'>>;
 }
 

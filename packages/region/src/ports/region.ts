@@ -16,7 +16,7 @@ import type { Traffic } from './traffic.ts';
 
 /** This machine, as the region needs it. */
 export interface ThisMachine {
-  /** Asked before each beat. `asked`: everything that the region's claims name. */
+  /** Called before each beat. `asked` is everything that the region's claims name. */
   offer(asked: Pick<Needs, 'interpreters' | 'users'>): Promise<Omit<Offer, 'updating'>>;
   /** Whether the fleet's freeze is engaged, or cannot be read (I8). */
   isFrozen(): Promise<boolean>;
@@ -39,7 +39,10 @@ export interface RegionPorts {
 /** All but `self` are read at each use, so they may be getters that follow fleet.toml. */
 export interface RegionOptions {
   readonly self: Applicant;
-  /** Without it only a person proves an end. `pauseMs`, between the ends of two machines, is 10 min unless given. */
+  /**
+   * Without this, only an operator can prove an end. `pauseMs` is the pause between ending two machines, 10 min by
+   * default.
+   */
   readonly end?: { readonly driver: MachineEnd; readonly afterMs: number; readonly pauseMs?: number } | undefined;
   readonly rebalance?: 'auto' | 'manual';
   readonly scale?: { readonly driver: Scale; readonly least: number } | undefined;
@@ -55,14 +58,14 @@ export type RegionEvent = MoveEvent | MemberEvent;
 
 export interface PlannedMove {
   readonly service: string;
-  /** The stamp that it leaves. The move is done when the view has a higher one, and says `moved`. */
+  /** The stamp that the service leaves. The move is done when the view shows a higher stamp and `moved`. */
   readonly stamp: number;
   readonly from: string;
   /** The best machine for now; `null`: nobody is eligible, so it stays. */
   readonly to: string | null;
 }
 
-/** What a person reads before saying that a machine is off. */
+/** What an operator reviews before declaring that a machine is off. */
 export interface EndFacts {
   readonly machine: string;
   /** Its runs that have no end proof. */
@@ -74,31 +77,33 @@ export interface EndFacts {
   readonly services: readonly string[];
 }
 
-/** One machine's part in a region. Commands write a wish and answer; the view shows what comes of it. */
+/** One machine's part in a region. Commands only record a request and return. The view shows the result. */
 export interface Region {
   readonly home: HomePort;
-  /** Reads this machine's own records, and waits for no bucket. */
+  /** Reads this machine's own records, without waiting for the bucket. */
   start(): Promise<void>;
   stop(): Promise<void>;
 
-  /** These three answer from the local copy. */
+  /** These three read from the local copy. */
   members(): readonly RegionMember[];
   claims(): readonly Claim[];
   view(): RegionView;
-  /** Reads the bucket and asks the routers first, for 3 s at most. Only this view can say `moved`. */
+  /** Reads the bucket and queries the routers first, for at most 3 s. Only this view can report `moved`. */
   look(): Promise<RegionView>;
   troubles(): readonly Trouble[];
   subscribe(listener: (event: RegionEvent) => void): void;
-  /** Told about once a second, when `view` and `troubles` may answer something else. */
+  /** Calls `listener` about once a second, when `view` and `troubles` may have changed. */
   watch(listener: () => void): void;
 
   drain(machine: string): Promise<Outcome<readonly PlannedMove[]>>;
   endDrain(machine: string): Promise<Outcome<'active'>>;
-  /** `to: null`: the best machine. Naming its home withdraws a move that was asked for, and answers `to` = `from`. */
+  /**
+   * `to: null` picks the best machine. Naming the service's home cancels a requested move, and returns `to` = `from`.
+   */
   move(service: string, to: string | null): Promise<Outcome<PlannedMove>>;
   rebalance(options: { readonly dryRun: boolean }): Promise<Outcome<readonly PlannedMove[]>>;
   endFacts(machine: string): Promise<Outcome<EndFacts>>;
-  /** A person's word on those facts. It is refused when the machine has sent a beat, or booted, since. */
+  /** An operator's declaration, based on those facts. It is refused if the machine has sent a beat or booted since. */
   declareEnded(facts: Pick<EndFacts, 'machine' | 'runs' | 'beat'>, by: string): Promise<Outcome<'ended'>>;
   /** Refused while a claim names a run of it that has not ended. */
   leave(machine: string): Promise<Outcome<'left'>>;

@@ -21,7 +21,7 @@ export interface EndProof {
   readonly knownForMs: number;
 }
 
-/** What the claims' engine asks of the members' engine. Reads are answered from a local copy. */
+/** What the claims' engine needs from the members' engine. Reads come from a local copy. */
 export interface Roster {
   /** Every member, this one too. */
   peers(): readonly SeenMember[];
@@ -35,8 +35,11 @@ export interface Roster {
   isBucketQuick(): boolean;
   /** Goes into the next beat, which `urgent` sends as soon as the store allows. */
   report(report: BeatReport, urgent: boolean): void;
-  /** The claims as this machine knows them: the ends of their homes are asked for, and their needs are looked up. */
+  /**
+   * Passes the claims that this machine knows, so that the roster can request their homes' end proofs and check their
+   * needs.
+   */
   know(claims: readonly Claim[]): void;
-  /** Told after each round of reading, about once a second. */
+  /** Calls `listener` after each round of reading, about once a second. */
   subscribe(listener: () => void): void;
 }

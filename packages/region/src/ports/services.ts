@@ -9,7 +9,7 @@ export interface LocalService {
   readonly wanted: 'running' | 'down' | 'held' | 'removed';
   /** The plan and the sealed release that are admitted, or were last. */
   readonly admitted: SealedRef | null;
-  /** An operator's transaction is at work on it. */
+  /** An operator's transaction on the service is in progress. */
   readonly busy: boolean;
 }
 
@@ -29,15 +29,15 @@ export interface RequestCounts {
   readonly failed: number;
 }
 
-/** This machine's authority. Every call is safe to repeat: a repeat joins what is at work, or finds it done. */
+/** This machine's authority. Every call is safe to repeat: a repeat joins the work in progress, or finds it done. */
 export interface Services {
   /** `absent`: the machine has no record of the service. */
   read(service: string): Promise<Evidence<LocalService>>;
   /** Does everything before a start that needs neither the data nor the claim: plan, seal, stage the route. */
   prepare(service: string, release: Digest): Promise<Outcome<'prepared'>>;
   /**
-   * Starts the package's program on the data that lies in its place, with epochs from `stamp`, and answers once it is
-   * admitted. After a refusal, which comes within about `withinMs`, every process of the service is gone.
+   * Starts the package's program on the installed data, with epochs from `stamp`, and returns once it is admitted. A
+   * refusal comes within about `withinMs`, and every process of the service has then exited.
    */
   arrive(
     service: string,
@@ -45,18 +45,18 @@ export interface Services {
       readonly stamp: number;
       readonly release: Digest;
       readonly withinMs: number;
-      /** Of the source's copy. Scheduled runs that were due since about then are made up. */
+      /** The time of the source's copy. Scheduled runs that were due since about then are caught up. */
       readonly dataUntilMs?: number | undefined;
     },
   ): Promise<Outcome<Arrived>>;
   /**
-   * Ends the service here: the router holds requests, and no process may write when it answers. Nothing restarts it
-   * until `arrive`. It also ends an arrival that is at work.
+   * Stops the service here. The router holds requests, and no process can write once this returns. Nothing restarts the
+   * service until `arrive`. It also cancels an arrival in progress.
    */
   leave(service: string): Promise<Outcome<'left'>>;
   /** Requests that were held and that failed since the last `leave`. */
   switchReport(service: string): Promise<Evidence<RequestCounts>>;
-  /** Told when `read` may answer something else. */
+  /** Calls `listener` when the result of `read` may have changed. */
   subscribe(listener: (service: string) => void): void;
 }
 
@@ -67,7 +67,10 @@ export interface StoredPackage {
 
 /** A package is all that another machine needs to run a release: the signed build export, the binding, the secrets. */
 export interface Packages {
-  /** Puts a sealed release of this machine into the bucket. One that came from a package answers that package. */
+  /**
+   * Uploads one of this machine's sealed releases to the bucket. For a release that came from a package, returns that
+   * package.
+   */
   store(service: string, sealed: SealedRef): Promise<Outcome<StoredPackage>>;
   /** Fetches and checks a package, and makes binding, build and secrets known to this machine. It starts nothing. */
   install(service: string, release: Digest): Promise<Outcome<'installed'>>;

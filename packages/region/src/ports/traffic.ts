@@ -8,11 +8,13 @@ export interface Edge {
   readonly release: Digest;
   /** The home and its router's address; `null`: the claim is open. */
   readonly home: { readonly member: string; readonly address: string } | null;
-  /** A move is under way, so a request that finds nobody waits, within the route's limits. Otherwise it gets 503. */
+  /**
+   * A move is in progress, so a request that finds no server waits, within the route's limits. Otherwise it gets 503.
+   */
   readonly moving: boolean;
 }
 
-/** What a member's router says of itself, signed with the region key for this one question. */
+/** What a member's router reports about itself, signed with the region key for this one query. */
 export interface RouterAnswer {
   readonly member: string;
   readonly run: string;
@@ -20,7 +22,7 @@ export interface RouterAnswer {
   readonly stamps: Readonly<Record<string, number>>;
 }
 
-/** This machine's router, as a part of the region. It keeps the table, and goes on while the daemon is away. */
+/** This machine's router, as part of the region. It keeps the table, and keeps running while the daemon is down. */
 export interface Traffic {
   /** The addresses of the other members' routers, with which it exchanges stamps every second. */
   setPeers(peers: readonly { readonly member: string; readonly address: string }[]): Promise<Outcome<'set'>>;
@@ -29,6 +31,6 @@ export interface Traffic {
   removeEdge(service: string): Promise<Outcome<'removed'>>;
   /** Asks another member's router directly. No valid answer within 2 s is `unknown`. */
   ask(address: string): Promise<Evidence<RouterAnswer>>;
-  /** Told when another router names a higher stamp than this one knew. */
+  /** Calls `listener` when another router reports a higher stamp than this one knew. */
   subscribe(listener: (heard: { readonly service: string; readonly stamp: number }) => void): void;
 }

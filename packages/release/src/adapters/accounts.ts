@@ -2,13 +2,13 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 
-/** A directory of accounts that does not answer by then is unknown, not absent (I10). */
+/** If the account database does not respond within this time, the account is unknown, not absent (I10). */
 const PATIENCE_MS = 5_000;
 const LOGIN_PATIENCE_MS = 500;
-/** `getent` ends so when it knows nothing of that name. */
+/** The exit code of `getent` for an unknown name. */
 const NOT_FOUND = 2;
 
-/** The user of exactly this name, from wherever this machine keeps its accounts. A number names nobody. */
+/** Looks up the user with exactly this name in the machine's account database. A numeric id matches no user. */
 export const accountOf = (login: string): Promise<Evidence<{ readonly uid: number; readonly gid: number }>> =>
   entryOf('passwd', login, ([, , uid = '', gid = '']) =>
     isNumber(uid) && isNumber(gid) ? { uid: Number(uid), gid: Number(gid) } : null,
@@ -24,7 +24,7 @@ export async function uidOf(login: string): Promise<Evidence<number>> {
   return account.kind === 'seen' ? seen(account.value.uid) : account;
 }
 
-/** The login of a uid. Who asks is told with it, and nobody waits long for that. */
+/** Looks up the login name of a uid. It only labels the requester, so the timeout is short. */
 export async function loginOf(uid: number): Promise<Evidence<string>> {
   try {
     const { stdout } = await promisify(execFile)('getent', ['passwd', String(uid)], { timeout: LOGIN_PATIENCE_MS });

@@ -11,8 +11,8 @@ import { walk } from './walk.ts';
 import { looksAsSealed } from './windows-tree.ts';
 
 /**
- * Copies an artifact by its list of files and nothing else, each verified while it is copied. Answers the first path
- * that is not as sealed; `null` when every one was.
+ * Copies exactly the files that the artifact lists, and verifies each while copying. Returns the first path that
+ * differs from its sealed record, or `null` if all match.
  */
 export async function copyArtifact(from: string, to: string, artifact: SealedArtifact): Promise<string | null> {
   const directories = new Set(artifact.kind === 'directory' ? [to] : []);
@@ -28,7 +28,7 @@ export async function copyArtifact(from: string, to: string, artifact: SealedArt
   return altered;
 }
 
-/** Copies one file and digests what was copied: what was sealed is what is installed (I2). */
+/** Copies one file and checks the digest of the copy, so the installed bytes are the sealed bytes (I2). */
 export async function copyOne(from: string, to: string, file: ArtifactFile, as?: 'writable'): Promise<boolean> {
   if (file.link !== undefined) {
     await symlink(file.link, to);
@@ -48,8 +48,8 @@ export async function copyOne(from: string, to: string, file: ArtifactFile, as?:
 }
 
 /**
- * The first difference between an installed artifact and its record, in words; `null` when every byte is as sealed
- * (F13). `added` judges the first file that was not sealed.
+ * Describes the first difference between an installed artifact and its record. Returns `null` if every byte is as
+ * sealed (F13). `added` decides about the first file that was not sealed.
  */
 export async function artifactDifference(
   path: string,

@@ -1,7 +1,9 @@
-/** Files of one tree that are read or written at the same time. */
+/** How many files of one tree are read or written concurrently. */
 export const FILES_AT_ONCE = 16;
 
-/** Runs the work over the items, at most `limit` at a time. A failure is thrown once no work goes on any more. */
+/**
+ * Runs `work` on the items, at most `limit` at a time. A failure is thrown only after all running work has finished.
+ */
 export async function atOnce<T>(limit: number, items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
   const queue = oneAfterAnother(items);
   const worker = async (): Promise<void> => {

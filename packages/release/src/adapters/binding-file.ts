@@ -4,8 +4,8 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { writeDurably } from './files.ts';
 
 /**
- * Replaces the text of a binding, unless somebody has edited it since it was read. The file keeps its mode, owner and
- * line ends, and a link stays a link.
+ * Replaces the text of a binding, unless the file was edited since it was read. The file keeps its mode, owner and line
+ * endings, and a link stays a link.
  */
 export async function rewriteBinding({ document }: BindingDocument, text: string): Promise<Outcome<'written'>> {
   const failed = (why: string): Outcome<never> =>
@@ -16,7 +16,7 @@ export async function rewriteBinding({ document }: BindingDocument, text: string
     const now = decodeText(bytes);
     if (!('text' in now) || now.text !== document.text) return failed('somebody else is editing it');
     await writeDurably(file, bytes.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text, mode & 0o777);
-    // Only root may name any group. Without it the new file is the daemon's, which can read it.
+    // Only root may set an arbitrary group. If this fails, the new file belongs to the daemon, which can still read it.
     await chown(file, uid, gid).catch(() => undefined);
     return ok('written');
   } catch (error) {

@@ -3,13 +3,13 @@ import type { Clock, Digest } from '@idunn/kernel';
 import { digestFile } from './files.ts';
 
 const REMEMBERED_LIMIT = 100_000;
-/** A file that changed so recently could change again without its times showing it. */
+/** A file that changed this recently could change again without its timestamps showing it. */
 const SETTLED_MS = 1_000;
 
-/** Digests of files, remembered by device, inode, size, mtime and ctime, so that no file is read twice without need. */
+/** Caches file digests by device, inode, size, mtime and ctime, so an unchanged file is not read twice. */
 export interface DigestMemo {
   digest(path: string): Promise<Digest>;
-  /** What is remembered under `device:inode:size:mtimeNs:ctimeNs`. */
+  /** Returns the digest cached under `device:inode:size:mtimeNs:ctimeNs`. */
   readonly recall: (stamp: string) => Digest | undefined;
 }
 

@@ -1,10 +1,13 @@
 import { type FSWatcher, statSync, watch } from 'node:fs';
 import type { Clock } from '@idunn/kernel';
 
-/** The kernel can miss a change: its queue overflows, or another machine writes. So its silence counts this long. */
+/**
+ * The kernel can miss a change if its queue overflows or another machine writes. So a watch without events is trusted
+ * only this long.
+ */
 const SILENCE_MS = 60_000;
 
-/** Counts the changes that the kernel tells of in one directory. */
+/** Counts the changes that the kernel reports in one directory. */
 export class DirectoryChanges {
   readonly #directory: string;
   readonly #clock: Clock;
@@ -16,7 +19,7 @@ export class DirectoryChanges {
     this.#clock = clock;
   }
 
-  /** Rises with every change. Without a watch it rises each time: silence then proves nothing. */
+  /** Increases with every change. Without a watch it increases on every call, because changes could go unnoticed. */
   count(): number {
     try {
       const { dev, ino, birthtimeMs } = statSync(this.#directory);

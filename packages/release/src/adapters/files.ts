@@ -28,7 +28,7 @@ const PIECE_BYTES = 262_144;
 
 /** The bytes of a small regular file; `null` for a larger one. A link at the path is not followed. */
 export function readSmall(path: string): Buffer | null {
-  // Never waits, whatever was put in the file's place.
+  // Never blocks, whatever kind of file is at the path.
   const file = openSync(path, NO_LINK | constants.O_NONBLOCK);
   try {
     const status = fstatSync(file);
@@ -38,7 +38,10 @@ export function readSmall(path: string): Buffer | null {
   }
 }
 
-/** Creates a small file with exactly this mode, whatever the umask is. Throws when anything is there, a link too. */
+/**
+ * Creates a small file with exactly this mode, regardless of the umask. Throws if anything exists at the path,
+ * including a link.
+ */
 export function writeSmall(path: string, bytes: Uint8Array, mode: number): void {
   const file = openSync(path, 'wx', 0o600);
   try {
@@ -101,14 +104,14 @@ export async function syncPath(path: string): Promise<void> {
   }
 }
 
-/** A path that is longer may lead to names that no path reaches; the limit of the system is 4,096 bytes. */
+/** Below a longer path, entries may be unreachable by path. The system's limit is 4,096 bytes. */
 const LONG_PATH_BYTES = 2_048;
 
 /**
- * Deletes a tree, read-only directories included; links are deleted, never followed. Whatever names a program gave:
- * bytes that are no text, and directories so deep that no path leads there, which are brought up first. It goes by
- * names, so nobody else may be writing in the tree. The `removeTree` of `@idunn/kernel/ownership` allows that, but
- * takes about ten times as long.
+ * Deletes a tree, including read-only directories. Links are deleted, never followed. It handles names that are not
+ * valid text, and moves directories up first if they are too deep to reach by path. It works by path, so no other
+ * process may be writing in the tree. `removeTree` in `@idunn/kernel/ownership` allows concurrent writers, but takes
+ * about ten times as long.
  */
 export async function removeTree(path: string): Promise<void> {
   const top = Buffer.from(path);
@@ -121,7 +124,7 @@ export async function removeTree(path: string): Promise<void> {
       else unlessAbsent(() => unlinkSync(found));
       return;
     }
-    // Moving a directory takes the right to write in it, for its own name of its parent.
+    // Moving a directory needs write permission on it, because its `..` entry changes.
     unlessAbsent(() => chmodSync(found, 0o700));
     const isDeep = found.length > top.length + LONG_PATH_BYTES;
     const directory = isDeep ? below(top, Buffer.from(`deep-${randomUUID()}`)) : found;
@@ -135,7 +138,7 @@ export async function removeTree(path: string): Promise<void> {
 const below = (path: Buffer, name: Buffer): Buffer => Buffer.concat([path, SLASH, name]);
 const SLASH = Buffer.from('/');
 
-/** Somebody else may have deleted it a moment ago. */
+/** Another process may have just deleted the entry. */
 function unlessAbsent<T>(call: () => T): T | null {
   try {
     return call();

@@ -19,8 +19,8 @@ const OTHERS_WRITE = 0o022;
 const FILE_LIMIT_BYTES = 1_048_576;
 
 /**
- * Reads `fleet.toml`, `bindings/*.toml` and `policies/*.toml`. Refused with the faults of all files at once. To go on
- * with the bindings that are valid, use `readFleet`.
+ * Reads `fleet.toml`, `bindings/*.toml` and `policies/*.toml`. A refusal lists the faults of all files. To continue
+ * with only the valid bindings, use `readFleet`.
  */
 export async function loadFleet(directory: string, account: DirectoryOwner): Promise<Outcome<Fleet>> {
   const { fleet, faults } = await readFleet(directory, account);
@@ -28,12 +28,12 @@ export async function loadFleet(directory: string, account: DirectoryOwner): Pro
 }
 
 export interface FleetRead {
-  /** With every valid binding; `null` when fleet.toml itself is faulty. */
+  /** The fleet with every valid binding. `null` if fleet.toml itself is invalid. */
   readonly fleet: Fleet | null;
   readonly faults: readonly ConfigFault[];
 }
 
-/** The fleet with every valid binding, beside the faults of the others. */
+/** Returns the fleet with every valid binding, and the faults of the invalid ones. */
 export const readFleet = (directory: string, account: DirectoryOwner): Promise<FleetRead> =>
   new FleetReader(directory, account, systemClock()).read();
 
@@ -41,15 +41,15 @@ interface Reading {
   readonly read: FleetRead;
   readonly fleet: FleetDocument;
   readonly bindings: readonly BindingDocument[];
-  /** Those whose change the watch of the directory could miss. */
+  /** The bindings whose changes the directory watch could miss. */
   readonly linked: readonly BindingDocument[];
-  /** The directory's count before it was read; `null` if that says nothing. */
+  /** The directory's change count before it was read. `null` if the count cannot be relied on. */
   readonly changes: number | null;
 }
 
 /**
- * Reads one fleet again and again, and parses only the files whose bytes have changed. An unchanged fleet is the very
- * same answer.
+ * Reads one fleet repeatedly, and parses only the files whose bytes have changed. For an unchanged fleet it returns the
+ * same object.
  */
 export class FleetReader {
   readonly #root: string;
@@ -66,8 +66,8 @@ export class FleetReader {
   }
 
   /**
-   * Reads every file. With a `target` it reads fleet.toml, that target's binding and linked ones, and for the others
-   * relies on the kernel, which tells of each change in their directory.
+   * Reads every file. With a `target`, it reads only fleet.toml, that target's binding and linked bindings. For the
+   * others it relies on the kernel's change notifications for their directory.
    */
   async read(target?: string): Promise<FleetRead> {
     const trust = new PathTrust();
@@ -76,7 +76,7 @@ export class FleetReader {
     if (untrusted !== null) return { fleet: null, faults: [untrusted] };
     const fleet = readAnd(fleetFile, parseFleet, this.#fleets);
     const last = this.#last;
-    // Asked after that wait: by now the kernel's word of an earlier change has been heard.
+    // Read after the `await` above, so the kernel's notification of any earlier change has arrived.
     const changes = target === undefined && last === null ? null : this.#changes.count();
     const isAsLast = fleet.value === last?.fleet;
     if (target !== undefined && isAsLast && last.changes === changes && (await this.#holdsFor(trust, last, target))) {
@@ -92,7 +92,7 @@ export class FleetReader {
       bindings.length === last.bindings.length &&
       bindings.every((binding, at) => binding === last.bindings[at]);
     const read = isSame ? last.read : this.#assemble(fleet.value, bindings, unread, faults);
-    // What is wrong with a file may pass without a change to it.
+    // A fault can go away without a change to the file.
     this.#last = { read, fleet: fleet.value, bindings, linked, changes: faults.length === 0 ? changes : null };
     return read;
   }
@@ -140,7 +140,7 @@ export class FleetReader {
   }
 }
 
-/** The policy that a binding names, as its file is now; `null`: it names none. */
+/** Reads the current policy that a binding names. Returns `null` if the binding names none. */
 export async function readPolicy(root: string, bound: BindingDocument): Promise<Outcome<PolicyDocument | null>> {
   const file = policyFileOf(root, bound);
   if (file === null) return ok(null);
@@ -163,7 +163,7 @@ async function readPolicyFile(trust: PathTrust, file: string): Promise<Parsed<Po
   return untrusted === null ? readAnd(file, parsePolicy, POLICIES) : { value: null, faults: [untrusted] };
 }
 
-/** Of every policy file, named or not, and of each binding that names one that is not there. */
+/** Collects the faults of every policy file, used or not, and of each binding that names a missing policy. */
 async function policyFaults(trust: PathTrust, root: string, bindings: readonly BindingDocument[]) {
   const faults: ConfigFault[] = [];
   const files = new Set(await filesIn(join(root, 'policies'), faults));
@@ -186,7 +186,7 @@ function look(file: string): { readonly isLinked: boolean; readonly isPrivate: b
   }
 }
 
-/** By file, the bytes that were last parsed without a fault, and what they say. */
+/** For each file, the bytes that last parsed without a fault, and the parsed value. */
 type Memo<T> = Map<string, { readonly bytes: Buffer; readonly value: T }>;
 
 interface Parsed<T> {
@@ -194,7 +194,7 @@ interface Parsed<T> {
   readonly faults: readonly ConfigFault[];
 }
 
-/** A fleet's files say what runs, and as whom: one that another user could have written is not read. */
+/** A fleet's files decide what runs and as which user, so a file that another user could have written is not read. */
 async function untrustedFault(
   trust: PathTrust,
   file: string,
@@ -206,7 +206,7 @@ async function untrustedFault(
   return { code: 'fleet-untrusted', file, line: 1, column: 1, text: '', field: '', message };
 }
 
-/** Whatever is wrong with one file, our own code's trouble with it included, is a fault of that file alone. */
+/** Any error with one file, including an exception in our own code, is a fault of that file alone. */
 function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => Outcome<T>, memo: Memo<T>): Parsed<T> {
   try {
     const bytes = readPlainFileSync(file, { limitBytes: FILE_LIMIT_BYTES, followLink: true });
@@ -221,7 +221,7 @@ function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => O
   }
 }
 
-/** A directory that is not there has no files yet; one that cannot be read is a fault. */
+/** A missing directory counts as empty. An unreadable one is a fault. */
 async function filesIn(directory: string, faults: ConfigFault[]): Promise<readonly string[]> {
   try {
     const names = (await readdir(directory)).filter((name) => name.endsWith('.toml') && !name.startsWith('.'));

@@ -25,18 +25,18 @@ export interface HostFactsOptions {
   readonly digests: DigestMemo;
   /** The user that Idunn runs as. */
   readonly uid: number;
-  /** The enrolled signer's public half. */
+  /** The enrolled signer's public key. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
-  /** What keeps a target's route from an address; without it nobody can say. */
+  /** What prevents a target's route from listening on an address. If omitted, that is unknown. */
   readonly barTo?: (address: ListenAddress, route: HostQuestions['route']) => Promise<Bar | null>;
   readonly endsProvable?: () => boolean;
-  /** Makes a sandbox as a rehearsal would; without it nobody can say whether one can be made. */
+  /** Creates a sandbox as a rehearsal would. If omitted, it is unknown whether one can be created. */
   readonly sandbox?: () => Promise<Outcome<unknown>>;
   /** The names of a target's secrets whose values came from another machine. */
   readonly carried?: (target: string) => Promise<readonly string[]>;
 }
 
-/** Looks at this machine. */
+/** Inspects this machine. */
 export function createHost({
   digests,
   uid,
@@ -98,7 +98,7 @@ async function each<T>(
   return Object.fromEntries(await Promise.all(answers));
 }
 
-/** Only "no such file" is absence; everything else is unknown (I10). */
+/** Only "no such file" means absent. Any other error means unknown (I10). */
 function asEvidence(error: unknown): Evidence<never> {
   if (isErrno(error) && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) return absent;
   if (error instanceof Error) return unknown(error.message);
@@ -125,7 +125,7 @@ async function program(path: string): Promise<Evidence<'executable' | 'not-execu
 const device = async (path: string): Promise<Evidence<'character-device' | 'other'>> =>
   seen((await stat(path)).isCharacterDevice() ? 'character-device' : 'other');
 
-/** A directory that is not made yet will be on the file system of the one above it. */
+/** A directory that does not exist yet will be on its parent's file system. */
 async function freeBytes(path: string): Promise<Evidence<number>> {
   const found = await statfs(path).catch(absentAsNull);
   if (found !== null) return seen(found.bavail * found.bsize);

@@ -11,7 +11,7 @@ import { stagePaths } from '../source/stage-paths.ts';
 import { absentAsNull, digestFile, isErrno, syncPath } from './files.ts';
 
 const REDIRECTS_LIMIT = 5;
-/** A server that says nothing for so long is given up. */
+/** The fetch is aborted if the server sends nothing for this long. */
 const SILENCE_MS = 30_000;
 const DISK_ERRORS: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EIO', 'EROFS', 'EACCES', 'EFBIG']);
 
@@ -20,14 +20,14 @@ export interface InputOptions {
   readonly cache: string;
   readonly stages: string;
   readonly ids: Ids;
-  /** Certificates to trust in place of the system's, in PEM. */
+  /** PEM certificates to trust instead of the system's. */
   readonly ca?: string;
 }
 
 export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): InputPort {
   const fetching = new Map<Digest, SharedFetch>();
 
-  /** One fetch of a digest at a time. Whoever wants it waits for it; it is withdrawn when nobody waits any more. */
+  /** Runs one fetch per digest at a time, shared by all callers. The fetch is cancelled when no caller is waiting. */
   async function fetchOnce(input: PinnedInput, signal: AbortSignal): Promise<Outcome<'kept'>> {
     if (signal.aborted) return withdrawn(input);
     const shared = fetching.get(input.sha256) ?? begin(input);
@@ -83,7 +83,7 @@ export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): Inp
       await rm(target, { force: true });
       await mkdir(dirname(target), { recursive: true, mode: 0o700 });
       let fetched = false;
-      // A kept file that no longer has its digest is fetched again.
+      // A cached file that no longer matches its digest is fetched again.
       if ((await digestFile(kept(input.sha256)).catch(absentAsNull)) !== input.sha256) {
         const answer = await fetchOnce(input, signal);
         if (!answer.ok) return answer;
@@ -99,7 +99,7 @@ export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): Inp
   };
 }
 
-/** A fetch under way, and how many wait for it. */
+/** A running fetch, and the number of callers that wait for it. */
 interface SharedFetch {
   readonly outcome: Promise<Outcome<'kept'>>;
   waiting: number;
@@ -115,7 +115,7 @@ interface Download {
   readonly ca: string | undefined;
 }
 
-/** Writes the answer to a new file, and refuses unless it has the input's digest. */
+/** Writes the response to a new file, and refuses unless it has the input's digest. */
 export async function download(input: PinnedInput, path: string, options: Download): Promise<Outcome<'fetched'>> {
   const hash = createHash('sha256');
   const file = await open(path, 'wx', 0o600);
@@ -136,7 +136,7 @@ export async function download(input: PinnedInput, path: string, options: Downlo
     await file.sync();
   } catch (error) {
     if (options.signal.aborted) return withdrawn(input);
-    // A disk that refuses is not the server's fault (F28).
+    // A disk error is not the server's fault (F28).
     if (!(error instanceof Error) || (isErrno(error) && DISK_ERRORS.has(error.code ?? ''))) throw error;
     return refused(
       refusal('input-unreachable', `Input ${input.id} could not be fetched from ${input.url}: ${error.message}.`),

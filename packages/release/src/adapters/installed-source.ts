@@ -14,8 +14,8 @@ import { type Walked, walk } from './walk.ts';
 export const INSTALLED_ORIGIN = 'idunn:installed';
 
 /**
- * Idunn's own installed bytes as a source: a directory takes the place of a repository, and the digest of its tree,
- * in git's SHA-256 object format, that of the commit. Everything after it (stage, seal, install) is as for any other
+ * Treats Idunn's own installed files as a source. A directory stands in for the repository, and the digest of its tree,
+ * in Git's SHA-256 object format, stands in for the commit. Staging, sealing and installing then work as for any other
  * source.
  */
 export function createInstalledSource(options: {

@@ -6,10 +6,10 @@ import { hasSqliteHeader } from '@idunn/kernel/ownership';
 import { absentAsNull } from './files.ts';
 import { giveWay } from './give-way.ts';
 
-/** By path, what the kernel changes with every write to a file: no program can set a ctime back. */
+/** For each path, the metadata that the kernel changes on every write. No program can set a ctime back. */
 export type Stamps = ReadonlyMap<string, string>;
 
-/** Of every file below `root`, and of the directories directly in it. It reads no file's content. */
+/** Returns the stamps of every file under `root` and of its direct subdirectories. Reads no file content. */
 export async function stampsOf(root: string): Promise<Stamps> {
   const stamps = new Map<string, string>();
   const directories = [''];
@@ -29,7 +29,7 @@ export async function stampsOf(root: string): Promise<Stamps> {
   return stamps;
 }
 
-/** A running program may delete what it has added. */
+/** A running program may delete files that it added. */
 function unlessGone<T>(read: () => T): T | null {
   try {
     return read();
@@ -43,7 +43,10 @@ export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...sta
   return createHash('sha256').update(lines.join('')).digest('hex');
 }
 
-/** The first of these files that is a SQLite database. A program that starts without it would make an empty one. */
+/**
+ * Returns the first of these files that is a SQLite database. A program that started without it would create an empty
+ * one.
+ */
 export async function databaseAmong(root: string, paths: readonly string[]): Promise<string | null> {
   for (const path of paths.filter((one) => /\.(?:db|sqlite3?)$/.test(one))) {
     if (await hasSqliteHeader(join(root, path))) return path;
@@ -51,7 +54,10 @@ export async function databaseAmong(root: string, paths: readonly string[]): Pro
   return null;
 }
 
-/** Moves files out of a release into a new directory below `batches`, and answers that. They may be a user's data. */
+/**
+ * Moves files out of a release into a new directory under `batches`, and returns that directory. The files may be user
+ * data.
+ */
 export async function setAside(root: string, paths: readonly string[], batches: string): Promise<string> {
   await mkdir(batches, { recursive: true, mode: 0o700 });
   const earlier = (await readdir(batches))

@@ -17,9 +17,9 @@ import { databaseAmong, fingerprintOf, setAside, stampsOf } from './release-chec
 
 export const RECORD = 'release.json';
 export const PROVENANCE = 'provenance.json';
-/** Which release a plan was sealed as; only a short cut, made again when it is lost. */
+/** Maps each plan to the release that it was sealed as. This is only a cache, and is rebuilt if lost. */
 const PLANS = 'plans';
-/** Files that were added to a release. They may be a user's data, so only a person deletes them. */
+/** Files that were added to a release. They may be user data, so only an operator deletes them. */
 const SET_ASIDE = 'set-aside';
 
 export interface ReleaseStoreOptions {
@@ -28,7 +28,7 @@ export interface ReleaseStoreOptions {
   /** The authority's stage directory. */
   readonly stages: string;
   readonly digests: DigestMemo;
-  /** A cache: for each release, the fingerprint of its files when they were last seen to be as sealed. */
+  /** A cache of each release's file fingerprint from the last time that its files matched the seal. */
   readonly fingerprints: string;
 }
 
@@ -48,7 +48,8 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
   const planFile = (plan: Digest): string => join(directory, PLANS, plan.slice('sha256:'.length));
   const remove = async (release: Digest): Promise<void> => {
     const root = releaseDirectory(directory, release);
-    // Without its record it is no release any more, however far the deletion comes (F27).
+    // Delete the record first. Without it the directory is no longer a release, even if the deletion is interrupted
+    // (F27).
     await chmod(root, 0o700).catch(absentAsNull);
     await rm(join(root, RECORD), { force: true });
     await removeTree(root);
@@ -76,7 +77,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
       if (!copied.ok) return copied;
       await writeFile(join(root, PROVENANCE), provenance);
       await chmod(join(root, PROVENANCE), 0o444);
-      // F27: every byte and every name is durable before the record is, which is what makes it a release.
+      // F27: make every byte and name durable before writing the record, because the record is what makes it a release.
       await atOnce(FILES_AT_ONCE, [...copied.value, join(root, PROVENANCE), root, directory], syncPath);
       await writeDurably(join(root, RECORD), `${canonicalJson(release)}\n`, 0o444);
       await chmod(root, 0o555);
@@ -101,17 +102,17 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
 
     async list() {
       const entries = (await readdir(directory, { withFileTypes: true }).catch(absentAsNull)) ?? [];
-      // Idunn makes only directories here: a file or a link under such a name is somebody else's.
+      // Idunn creates only directories here. A file or link with such a name does not belong to Idunn.
       return entries.flatMap((entry) => (entry.isDirectory() ? `sha256:${entry.name}` : [])).filter(isDigest);
     },
   };
 
-  /** Reads the files' content only if their fingerprint is not the one that was noted. */
+  /** Reads file contents only if their fingerprint differs from the cached one. */
   async function check(release: Digest, wanted: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
     const root = releaseDirectory(directory, release);
     const batches = releaseDirectory(join(directory, SET_ASIDE), release);
     const noted = await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null);
-    // Taken before the content is read, so that a change in between shows at the next check.
+    // Taken before the content is read, so the next check detects a change made in between.
     const stamps = await stampsOf(root);
     if (stamps.size === 0) return missing(release);
     if (fingerprintOf(stamps) === noted) return ok({ setAside: await movedEarlier(batches) });
@@ -126,7 +127,7 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
       if (!verified.ok && !hasOnlyAdditions(verified.refusal)) return verified;
       await noteFingerprint(release, fingerprint);
     }
-    // A directory beside the artifacts moves as a whole.
+    // An added directory next to the artifacts is moved as a whole.
     const isMovedAlong = (path: string): boolean => path.includes('/') && !sealed.has(path.slice(0, path.indexOf('/')));
     const added = [...stamps.keys()].filter((path) => !sealed.has(path) && !isMovedAlong(path));
     if (added.length === 0) return ok({ setAside: await movedEarlier(batches) });
@@ -140,14 +141,14 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     return ok({ setAside: `${found}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
   }
 
-  /** Without the note the next check is only slower. */
+  /** Errors are ignored. Without the cached fingerprint, the next check is only slower. */
   async function noteFingerprint(release: Digest, fingerprint: string): Promise<void> {
     await mkdir(fingerprints, { recursive: true, mode: 0o700 })
       .then(() => writeFile(releaseDirectory(fingerprints, release), fingerprint, { mode: 0o600 }))
       .catch(() => {});
   }
 
-  /** Answers every file and directory that it made, for they are to be made durable. */
+  /** Returns every file and directory that it created, so the caller can sync them. */
   async function copyArtifacts(
     root: string,
     release: SealedRelease,
@@ -185,7 +186,7 @@ const ADVICE =
   'The program no longer sees what is there: save what you need, and delete it. A program keeps its data in a ' +
   '[[state.store]], and its caches in service.scratch.';
 
-/** The daemon may have died between a move and its record, so every later check tells of it too. */
+/** The daemon may have crashed after moving files and before recording that, so every later check reports them too. */
 async function movedEarlier(batches: string): Promise<string | null> {
   const names = (await readdir(batches).catch(absentAsNull)) ?? [];
   return names.length === 0 ? null : `Files that were added to the sealed release are still in ${batches}. ${ADVICE}`;

@@ -19,7 +19,9 @@ import { notedExecutables } from './windows-tree.ts';
 /** Written when the exact tree is in the stage, removed before anything may change it. */
 const MARK = 'exact';
 
-/** The digest by which a verified tree is known: git's id may be SHA-1, so it stands beside its format. */
+/**
+ * The digest that identifies a verified tree. Git's id may be SHA-1, so the digest covers both the id and its format.
+ */
 export const verifiedTreeDigest = (facts: Pick<SourceFacts, 'objectFormat' | 'tree'>): Digest =>
   digestJson({ objectFormat: facts.objectFormat, tree: facts.tree });
 
@@ -50,7 +52,8 @@ export function createStages(directory: string): StagePort {
     },
 
     async mark(stage) {
-      // It need not be durable: without it the tree is staged again, and it never stands for the tree without a digest.
+      // The mark need not be durable. Without it the tree is staged again, and with it the tree's digest is still
+      // checked.
       await writeFile(join(stagePaths(directory, stage).root, MARK), '', { mode: 0o400 });
     },
 
@@ -91,7 +94,7 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
   const path = join(tree, spec.path);
   const stat = await lstat(path).catch(absentAsNull);
   if (stat === null) return missing(spec, 'does not exist after the steps ran');
-  // A link above the artifact could lead anywhere on the host (I11).
+  // A link in a parent directory of the artifact could point anywhere on the host (I11).
   const [real, realTree] = [await realpath(path), await realpath(tree)];
   if (real !== realTree && !real.startsWith(realTree + sep))
     return unsafe(spec, spec.path, 'is reached by a link that leaves the stage');

@@ -7,14 +7,14 @@ import { hashFile, readSmall } from './files.ts';
 import { giveWay } from './give-way.ts';
 import { notedExecutables } from './windows-tree.ts';
 
-/** What a tree is held against: the object format of its ids, and the submodules in it. */
+/** What is needed to compute a tree's id: its object format and its submodules. */
 export type TreeShape = Pick<SourceFacts, 'objectFormat' | 'gitlinks'>;
 
 /**
- * The git tree id of what is on disk, computed from its bytes alone (git's object format: `tree SIZE NUL`, then `MODE
- * NAME NUL ID` for each entry, directories ordered as if their names ended in a slash). A submodule counts as the
- * commit that it is at only when what is in it is that commit's tree. An empty directory counts as an empty tree.
- * Throws for anything that is no file, link or directory.
+ * Computes the Git tree id of a directory from its bytes alone. Git's object format is `tree SIZE NUL`, then `MODE NAME
+ * NUL ID` for each entry, with directories sorted as if their names ended in a slash. A submodule counts as its commit
+ * only if its content equals that commit's tree. An empty directory counts as an empty tree. Throws for anything that
+ * is not a file, link or directory.
  */
 export async function treeIdOf(directory: string, { objectFormat, gitlinks }: TreeShape): Promise<string> {
   const links = new Map(gitlinks.map((link) => [link.path, link]));

@@ -8,7 +8,7 @@ export type Walked =
   | { readonly kind: 'file'; readonly path: string; readonly bytes: number; readonly executable: boolean }
   | { readonly kind: 'link'; readonly path: string; readonly target: string }
   | { readonly kind: 'directory'; readonly path: string }
-  /** A socket, device or pipe; or a name that is no UTF-8, shown as well as it can be. */
+  /** A socket, device or pipe, or a name that is not valid UTF-8, decoded on a best-effort basis. */
   | { readonly kind: 'other'; readonly path: string };
 
 /** A tree with more entries is refused before it fills memory. */
@@ -22,7 +22,7 @@ export class TreeTooLarge extends Error {
 }
 
 /**
- * Everything below a directory, a directory before what is in it, in order of UTF-16 code units. Links are not
+ * Lists everything under a directory, each directory before its contents, sorted by UTF-16 code units. Links are not
  * followed.
  */
 export async function walk(root: string): Promise<readonly Walked[]> {

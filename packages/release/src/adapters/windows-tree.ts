@@ -6,7 +6,7 @@ import type { ArtifactFile } from '../model/sealed-release.ts';
 import { foldedName } from '../source/tree-path.ts';
 import { absentAsNull } from './files.ts';
 
-/** Windows has no executable bit, and digests cover it. So there a list beside a stage's tree holds the bits. */
+/** Digests cover the executable bit, but Windows has none. There, a list next to the stage's tree records the bits. */
 const listOf = (tree: string): string => `${tree}.executables`;
 
 /** A file or link that is about to be written, by its path in the tree. */
@@ -16,7 +16,7 @@ export interface ComingFile {
   readonly isLink: boolean;
 }
 
-/** The first of these that Windows cannot hold as it is, in words; `null` when it holds them all. */
+/** Describes the first of these files that Windows cannot store unchanged. Returns `null` if it can store them all. */
 export function unfitTree(files: readonly ComingFile[]): string | null {
   const folded = new Map<string, string>();
   for (const { path, isLink } of files) {
@@ -34,7 +34,10 @@ export function unfitTree(files: readonly ComingFile[]): string | null {
   return null;
 }
 
-/** On Windows, before a tree is written: refuses what cannot be written exactly, and notes the executable bits. */
+/**
+ * On Windows, call this before writing a tree. It refuses files that cannot be written exactly, and records the
+ * executable bits.
+ */
 export async function prepareTree(tree: string, coming: () => readonly ComingFile[]): Promise<Outcome<'fit'>> {
   if (!ON_WINDOWS) return ok('fit');
   const files = coming();
@@ -44,7 +47,7 @@ export async function prepareTree(tree: string, coming: () => readonly ComingFil
   return ok('fit');
 }
 
-/** The paths that `prepareTree` noted; none on Linux, whose files carry the bit. */
+/** The executable paths that `prepareTree` recorded. Empty on Linux, where the files have the bit. */
 export async function notedExecutables(tree: string): Promise<ReadonlySet<string>> {
   const text = ON_WINDOWS ? await readFile(listOf(tree), 'utf8').catch(absentAsNull) : null;
   return new Set(text?.split('\n'));

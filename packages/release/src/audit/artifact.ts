@@ -8,12 +8,12 @@ import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { type AuditCheck, differs, good, unread } from './check.ts';
 
-/** Files that are digested side by side: enough to keep one disk busy. */
+/** How many files are digested concurrently. Enough to keep one disk busy. */
 const READ_AT_ONCE = 4;
-/** Differences that are named; the rest are counted. */
+/** How many differences are listed by name. The rest are only counted. */
 const SHOWN = 5;
 
-/** Digests every file of an installed artifact anew, and looks for what was not sealed. */
+/** Recomputes the digest of every file of an installed artifact, and looks for files that were not sealed. */
 export async function auditArtifact(directory: string, artifact: SealedArtifact): Promise<AuditCheck> {
   const { id, kind, files, digest } = artifact;
   const check = `artifact ${id}`;

@@ -16,8 +16,8 @@ import { auditProvenance } from './provenance.ts';
 import type { AuditRequest } from './request.ts';
 
 /**
- * Re-checks an installed release from its bytes (I2): nothing is taken from a memory of earlier readings, and the plan
- * is the authority's own record. It only reads.
+ * Rechecks an installed release from its bytes (I2). It uses no cached digests, and takes the plan from the authority's
+ * own record. It changes nothing.
  */
 export async function auditRelease(request: AuditRequest): Promise<readonly AuditCheck[]> {
   const { directory, release, plan } = request;
@@ -43,7 +43,7 @@ export async function auditRelease(request: AuditRequest): Promise<readonly Audi
   ];
 }
 
-/** What follows from record and plan alone. */
+/** The checks that need only the record and the plan. */
 function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
   const same = (check: string, recorded: Digest, computed: Digest, of: string): AuditCheck =>
     recorded === computed
@@ -64,7 +64,7 @@ function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
   ];
 }
 
-/** By whose word the commit was selected, from the envelope that the plan froze. */
+/** Checks who authorized the commit, using the envelope that is frozen in the plan. */
 function auditAuthorization(plan: AnyPlan): AuditCheck[] {
   const { authorization } = plan.source;
   if (authorization === null) return [];
@@ -77,7 +77,7 @@ function auditAuthorization(plan: AnyPlan): AuditCheck[] {
   ];
 }
 
-/** Nothing lies in the directory that was not put there by sealing. */
+/** Checks that the directory contains only what sealing put there. */
 async function auditDirectory(directory: string, { artifacts }: SealedRelease): Promise<AuditCheck> {
   const check = 'release directory';
   const known = new Set([RECORD, PROVENANCE, ...artifacts.map(({ id }) => id)]);
@@ -91,7 +91,10 @@ async function auditDirectory(directory: string, { artifacts }: SealedRelease): 
   }
 }
 
-/** The host's interpreter is outside the release: it is read anew. A sealed one is an artifact like any other. */
+/**
+ * A host interpreter is outside the release, so its digest is recomputed here. A sealed interpreter is audited as an
+ * ordinary artifact.
+ */
 async function auditInterpreter(program: LaunchProgram): Promise<AuditCheck[]> {
   if (program.kind !== 'interpreter' || program.origin !== 'host') return [];
   const check = 'interpreter';

@@ -1,6 +1,6 @@
 /**
- * One thing that was looked at anew. `unknown` is what could not be looked at, never a pass (I10); `detail` says what
- * was seen, or why nothing was.
+ * The result of one fresh check. `unknown` means that the check could not run, and never counts as a pass (I10).
+ * `detail` says what was observed, or why nothing was.
  */
 export interface AuditCheck {
   readonly check: string;
@@ -12,7 +12,7 @@ export const good = (check: string, detail: string): AuditCheck => ({ check, ver
 export const differs = (check: string, detail: string): AuditCheck => ({ check, verdict: 'differs', detail });
 export const unseen = (check: string, because: string): AuditCheck => ({ check, verdict: 'unknown', detail: because });
 
-/** What a failed reading comes to: only "no such file" is a difference, everything else is unknown. */
+/** Converts a read error into a check result. Only "no such file" is a difference. Any other error is unknown. */
 export function unread(check: string, error: unknown, missing: string): AuditCheck {
   if (!(error instanceof Error)) throw error;
   const { code } = error as NodeJS.ErrnoException;

@@ -3,10 +3,10 @@ import { Worker } from 'node:worker_threads';
 import { type AuditCheck, unseen } from './check.ts';
 import type { AuditRequest } from './request.ts';
 
-/** The same program from source and from what was built: it ends as this file does. */
+/** The thread's file has the same extension as this file, so it works both from source and from a build. */
 const THREAD = new URL(import.meta.url.endsWith('.ts') ? 'thread.ts' : 'thread.js', import.meta.url);
 
-/** Audits a release in a thread of its own, which ends with the answer or when `signal` aborts. */
+/** Audits a release in a worker thread. The thread exits after the result, or when `signal` aborts. */
 export async function auditInThread(request: AuditRequest, signal: AbortSignal): Promise<readonly AuditCheck[]> {
   const worker = new Worker(THREAD, { workerData: request });
   try {

@@ -7,7 +7,10 @@ import { IN_TOTO_PAYLOAD_TYPE, observationsOf, provenanceStatement } from '../se
 import { type AuditCheck, differs, good, unread, unseen } from './check.ts';
 import type { AuditRequest } from './request.ts';
 
-/** The signed statement: its bytes, its signature by the key that was in force then, and what it states. */
+/**
+ * Checks the signed provenance statement: its bytes, its signature by the key that was valid at sealing time, and its
+ * content.
+ */
 export async function auditProvenance(
   { directory, plan, keys, sealedAtMs }: AuditRequest,
   { provenance, sealedBy, artifacts }: SealedRelease,
@@ -34,7 +37,7 @@ export async function auditProvenance(
     envelope: parsed(text),
     keys: [usable.value],
     payloadType: IN_TOTO_PAYLOAD_TYPE,
-    // It has a line for each file of the release, and no more than the file that was read can hold.
+    // The statement grows with each file of the release, so the limit is the size of the file that was read.
     limitBytes: text.length,
   });
   if (!opened.ok) return [bytes, differs('provenance signature', opened.refusal.reason)];

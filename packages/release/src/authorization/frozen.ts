@@ -10,8 +10,8 @@ import {
 import type { AnyPlan } from '../model/site.ts';
 
 /**
- * Verifies anew what a plan froze: the authorizer's signature, for this fleet and target, over exactly the planned
- * commit. `not-asked` for a plan of another selection. Works for as long as the plan is kept.
+ * Reverifies the authorization that is frozen in a plan: the authorizer's signature, for this fleet and target, over
+ * exactly the planned commit. Returns `not-asked` for a plan with another selection. Works as long as the plan is kept.
  */
 export function verifyAuthorization({ fleet: own, target, source }: AnyPlan): Outcome<'proven' | 'not-asked'> {
   const { authorization, commit } = source;
@@ -24,11 +24,11 @@ export function verifyAuthorization({ fleet: own, target, source }: AnyPlan): Ou
   return refused(refusal('ref-not-admitted', reason));
 }
 
-/** Whether a build is the one that the plan's authorization names, where it names one. */
+/** Checks that a build is the one that the plan's authorization names, if it names one. */
 export function checkAuthorizedBuild({ target, source, prebuilt }: AnyPlan, build: Digest): Outcome<'admitted'> {
   const { authorization, commit } = source;
   const named = authorization?.build ?? null;
-  // Nothing ties prebuilt bytes to a commit, so a word for the commit alone would admit any bytes.
+  // Nothing ties prebuilt bytes to a commit, so an authorization for the commit alone would admit any bytes.
   if (authorization !== null && named === null && prebuilt !== undefined) {
     const reason = `${target} was authorized by its commit alone, and what was brought comes to the build ${build}.`;
     const remedy = `Have it authorized with --commit ${commit} --build ${build}, then deploy again.`;

@@ -4,8 +4,8 @@ import { z } from 'zod';
 const KIND = 'release-authorization';
 
 /**
- * The newest word of one authorizer about one target. What it superseded is kept by the plans that were made by it, and
- * told by the history.
+ * The newest authorization from one authorizer for one target. Superseded ones remain in the plans that used them and
+ * in the history.
  */
 export const acceptedSchema = z.strictObject({
   schema: z.literal('idunn.accepted-authorization/v1'),
@@ -14,7 +14,7 @@ export const acceptedSchema = z.strictObject({
   sequence: z.int().nonnegative(),
   digest: z.string(),
   envelope: envelopeSchema,
-  /** Wall clock, for people. */
+  /** Wall-clock time, for display only. */
   acceptedAtMs: z.number(),
   actor: z.string(),
   tenant: z.string(),

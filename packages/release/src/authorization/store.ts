@@ -19,16 +19,16 @@ import type { Binding } from '../binding/schema.ts';
 import type { FrozenAuthorization } from '../model/source-facts.ts';
 import { type AcceptedRecord, keyOfAuthorization, prefixOf } from './record.ts';
 
-/** Races with other submissions that one sits out before it is given back. */
+/** How many times a submission is tried against conflicting submissions before it is refused. */
 const ATTEMPTS = 8;
 
-/** What an authorizer selected, verified a moment ago. */
+/** The commit that an authorizer selected, just verified. */
 export interface Authorized {
   readonly commit: string;
   readonly frozen: FrozenAuthorization;
 }
 
-/** One word that was accepted, as people are shown it. */
+/** One accepted authorization, as shown to users. */
 export interface AcceptedAuthorization {
   readonly digest: Digest;
   readonly target: string;
@@ -41,11 +41,12 @@ export interface AcceptedAuthorization {
   readonly repeated: boolean;
 }
 
-/** The durable book of release authorizations: of each key and target the newest word. */
+/** The durable store of release authorizations. It keeps the newest one for each key and target. */
 export interface AuthorizationStore {
   /**
-   * Takes one in, durably and once: a repeat of the same bytes answers as the first time. Refused unless one of the
-   * binding's authorizers signed it for this fleet and target, it has not expired, and its sequence rises (I5).
+   * Accepts an authorization durably and idempotently: repeating the same bytes returns the first result. It is refused
+   * unless one of the binding's authorizers signed it for this fleet and target, it has not expired, and its sequence
+   * increases (I5).
    */
   accept(
     binding: Binding,
@@ -53,11 +54,11 @@ export interface AuthorizationStore {
     requester: { readonly actor: string; readonly tenant: string },
   ): Promise<Outcome<AcceptedAuthorization>>;
   /**
-   * The release that the target's authorizers select now: of the keys that the binding names, the word that was
-   * accepted last. An older word never takes the place of one that expired.
+   * Returns the release that the target's authorizers currently select: the most recently accepted authorization from a
+   * key that the binding names. If that one has expired, an older one never replaces it.
    */
   current(binding: Binding): Promise<Outcome<Authorized>>;
-  /** The newest word of each key, the one that was accepted last first. */
+  /** The newest authorization of each key, most recently accepted first. */
   list(target: string): Promise<readonly AcceptedAuthorization[]>;
 }
 
@@ -73,7 +74,7 @@ export function createAuthorizationStore(options: {
   async function newest(target: string): Promise<readonly StoredRecord<AcceptedRecord>[]> {
     const { space, kind } = keyOfAuthorization(target, '');
     const found = await store.list(space, kind, { prefix: prefixOf(target) });
-    // The generation is the state version of the acceptance: order without a clock (F29).
+    // The generation is the state version at acceptance, which gives an order without a clock (F29).
     return (found as readonly StoredRecord<AcceptedRecord>[]).toSorted((a, b) => b.generation - a.generation);
   }
 
@@ -94,7 +95,7 @@ export function createAuthorizationStore(options: {
         keyId: key.keyId,
         sequence,
         digest,
-        // Opening proved the shape.
+        // Opening the envelope validated its shape.
         envelope: envelope as Envelope,
         acceptedAtMs: clock.wallMs(),
         actor,
@@ -123,7 +124,7 @@ export function createAuthorizationStore(options: {
       const keys = source.authorizers.map(verificationKey);
       const last = (await newest(target)).find(({ value }) => keys.some(({ keyId }) => keyId === value.keyId));
       if (last === undefined) return unauthorized(target);
-      // I5: what is believed is the signature, not the record that carries it.
+      // I5: trust the signature, not the record that contains it.
       const opened = open(target, last.value.envelope, keys);
       if (!opened.ok) return opened;
       const { payload, digest, key } = opened.value;
@@ -148,7 +149,7 @@ export function createAuthorizationStore(options: {
   };
 }
 
-/** Nobody said a word that counts. */
+/** The refusal for a target that has no authorization from a key that its binding names. */
 export const unauthorized = (target: string): Outcome<never> =>
   refused(refusal('authorization-missing', `No key that the binding of ${target} names has authorized a release.`));
 
@@ -173,6 +174,6 @@ const accepted = (
   repeated,
 });
 
-/** What was opened when it was accepted; for people, never for a decision. */
+/** Decodes the payload that was verified at acceptance. For display only, never for a decision. */
 const payloadOf = ({ payload }: Envelope): ReleaseAuthorization =>
   JSON.parse(Buffer.from(payload, 'base64').toString('utf8')) as ReleaseAuthorization;

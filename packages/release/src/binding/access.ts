@@ -16,7 +16,7 @@ export const origin = z
     'an https URL without user and password, ssh://USER@HOST/PATH, USER@HOST:PATH, or an absolute path',
   );
 
-/** How an origin is entered: fields of `[source]` and of each `[[source.submodule]]`. */
+/** The access settings for an origin: fields of `[source]` and of each `[[source.submodule]]`. */
 export const accessShape = {
   deploy_key: reference.optional(),
   host_keys: z.array(hostKey).max(32).optional(),
@@ -40,11 +40,11 @@ const TRANSPORT_OF = {
   ca_file: 'https',
 } as const;
 
-/** A submodule on the server of the source has what the source has, unless it names its own. */
+/** A submodule on the same server as the source inherits the source's access settings, unless it sets its own. */
 export const inherited = (source: Source, entry: Entry): Access =>
   isSameServer(source.origin, entry.origin) ? { ...source, ...entry } : entry;
 
-/** Origin and ref go together, and only a binding that takes pushes does without them. */
+/** Origin and ref are required together. Only a binding that accepts pushes may omit both. */
 export function checkOrigin(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
   if (typeof source !== 'object' || source === null || 'package' in source) return [];

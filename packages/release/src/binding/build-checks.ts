@@ -4,7 +4,7 @@ import { sandboxPlaceOf } from '../configuration/fields.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
-/** Only a runner that confines can hold these. */
+/** Only a sandboxing runner can enforce these fields. */
 const CONFINED = ['network', 'mount', 'devices', 'memory_bytes', 'processes', 'cpu_millis'] as const;
 
 export function checkRunners(document: Document, { runner = {}, network }: Sections<BindingShape>): ConfigFault[] {
@@ -49,7 +49,7 @@ function checkDockerfile(document: Document, name: string, grant: Binding['runne
 
 const BY_DIGEST = /^(?:[a-z0-9][\w.:/-]*@)?sha256:[0-9a-f]{64}$/;
 
-/** A tag could name other programs tomorrow, under the same plan. */
+/** Requires a digest, because a tag could later point to other programs under the same plan. */
 function checkImage(document: Document, name: string, { kind, image }: Binding['runner'][string]): ConfigFault[] {
   const fault = (code: ConfigFault['code'], text: string): ConfigFault[] => [
     faultAt(document, ['runner', name, 'image'], code, `runner.${name}.image${text}`),

@@ -8,7 +8,7 @@ export function checkGraph(document: Document, binding: Sections<BindingShape>):
   const { external_capability: external = [], credential = [], capabilities } = binding;
   return [
     ...duplicates(document, ['external_capability'], external, 'name'),
-    // I4: an address is configuration, and only a probe shows that somebody answers there.
+    // I4: an address is only configuration. Only a probe shows that a provider responds there.
     ...external.flatMap(({ name, health: probe }, index) => {
       const message = `external_capability "${name}" has no health, such as health = { kind = "tcp" }`;
       return probe === undefined ? faultAt(document, ['external_capability', index], 'missing-field', message) : [];

@@ -13,7 +13,7 @@ import { checkSecretTables } from './secrets.ts';
 import { checkStaticBinding, isStaticBinding } from './static.ts';
 import { checkWorkloadGrants } from './workload-grants.ts';
 
-/** What must hold between fields of a binding. A field that is itself faulty is left out. */
+/** Checks the constraints between a binding's fields. Fields that are themselves invalid are skipped. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   return [
     ...checkOrigin(document),
@@ -67,7 +67,7 @@ function checkSelection(document: Document, { source }: Sections<BindingShape>):
   return faults;
 }
 
-/** An outage by design is the operator's word, and says why. */
+/** Planned downtime must be the operator's explicit choice, with a reason. */
 function checkRollout(document: Document, { rollout }: Sections<BindingShape>): ConfigFault[] {
   if (rollout === undefined) return [];
   const stops = rollout.strategy === 'stop-then-start';
@@ -125,7 +125,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   return faults;
 }
 
-/** Certificates come from files or by ACME, which can prove only an exact host name of an HTTP route. */
+/** Certificates come from files or from ACME. ACME can validate only an exact host name of an HTTP route. */
 function checkTls(
   document: Document,
   { tls, names, protocol }: NonNullable<Sections<BindingShape>['route']>,

@@ -11,8 +11,8 @@ interface Pair {
 }
 
 /**
- * The text of a binding with one variable set, or with `null` taken out. All else stays as it is, comments included.
- * The text must be valid TOML with Unix line ends, and the name a bare key.
+ * Returns the text of a binding with one variable set, or removed if `value` is `null`. Everything else is preserved,
+ * including comments. The text must be valid TOML with Unix line endings, and the name must be a bare key.
  */
 export function withVariable(text: string, name: string, value: WrittenVariable | null): string {
   const { pairs, tables, commas } = partsOf(text);
@@ -20,7 +20,8 @@ export function withVariable(text: string, name: string, value: WrittenVariable 
   const own = pairs.find(({ path }) => isOwn(path));
   if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, tomlOf(value));
   const header = tables.find(({ resolvedKey }) => isOwn(resolvedKey));
-  // A variable may be spread over dotted keys or a table of its own. Each cut moves the places of the rest.
+  // A variable may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
+  // parse again.
   if (own !== undefined) return withVariable(withoutPair(text, own.node, commas), name, value);
   if (header !== undefined) return withVariable(withoutLine(text, header.range), name, value);
   if (value === null) return text;

@@ -7,7 +7,7 @@ import type { BindingShape } from './schema.ts';
 
 const address = z.union([z.ipv4(), z.ipv6()]);
 
-/** An allow that could let nobody in is refused. */
+/** Refuses a firewall rule through which no client could connect. */
 export function checkFirewall(document: Document, { route, region }: Sections<BindingShape>): readonly ConfigFault[] {
   if (route?.firewall !== true) return [];
   const not = (path: readonly string[], why: string): readonly ConfigFault[] => [

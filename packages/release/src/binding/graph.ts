@@ -40,7 +40,7 @@ export const graphShape = {
   uses: z.array(contractName).max(LIST_LIMIT).optional(),
   /** The targets that its recipe may name in `[ordering]` and `conflicts`. */
   peers: z.array(target).max(LIST_LIMIT).optional(),
-  /** The secrets of this binding that dependents get. */
+  /** The secrets of this binding that are given to dependent targets. */
   credential: z
     .array(z.strictObject({ capability: contractName, secret: secretName, targets: z.array(target).max(1_024) }))
     .max(LIST_LIMIT)

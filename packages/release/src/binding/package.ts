@@ -14,7 +14,7 @@ export const packageShape = {
 
 const IMMOVABLE = 'region: a service from a package cannot move between the machines of a region';
 
-/** A source is a package or commits, and has the fields of only one. */
+/** A source is either a package or Git commits, and may have only the fields of one kind. */
 export function checkPackage(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
   if (typeof source !== 'object' || source === null) return [];

@@ -8,7 +8,7 @@ import { checkPoll } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
 import { unsupportedInBinding } from './unsupported.ts';
 
-/** A valid binding, with the file it came from for faults that show up later. */
+/** A valid binding, with its source file for reporting faults that are found later. */
 export interface BindingDocument {
   readonly binding: Binding;
   readonly document: Document;
@@ -16,7 +16,7 @@ export interface BindingDocument {
   readonly digest: Digest;
 }
 
-/** Parses a binding; refused with every fault at once. `file` is the name that faults show. */
+/** Parses a binding. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseBinding(source: string | Uint8Array, file: string): Outcome<BindingDocument> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);

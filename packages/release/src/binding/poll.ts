@@ -4,7 +4,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { PUSHED_ORIGIN } from '../source/origin.ts';
 import type { BindingShape } from './schema.ts';
 
-/** Polling deploys the head of a ref. Where something else chooses what is deployed, it could do nothing. */
+/** Polling deploys the head of a ref, so it is useless if something else selects what is deployed. */
 export function checkPoll(document: Document, { source, prebuilt }: Sections<BindingShape>): readonly ConfigFault[] {
   if (source?.poll === undefined) return [];
   const not = (why: string): ConfigFault[] => [

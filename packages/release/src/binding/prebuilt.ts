@@ -4,7 +4,7 @@ import { positive } from '../configuration/fields.ts';
 const GIBIBYTE = 1_024 ** 3;
 export const PREBUILT_LIMIT_BYTES = 64 * GIBIBYTE;
 
-/** It ends in a slash, so that it is no prefix of another host or of a neighbour's name. */
+/** A URL prefix must end in a slash, so it cannot match another host or a sibling path. */
 const prefix = z
   .string()
   .max(2_048)
@@ -13,7 +13,7 @@ const prefix = z
     'an https URL that ends in a slash, without user, password or query',
   );
 
-/** `[prebuilt]`: the target is never built here, and these are the ways in which its artifacts may come. */
+/** `[prebuilt]`: the target is never built here. The table lists the allowed ways to supply its artifacts. */
 export const prebuiltTable = z
   .strictObject({
     upload: z.boolean().default(false),
@@ -24,11 +24,11 @@ export const prebuiltTable = z
 
 export type PrebuiltTable = z.infer<typeof prebuiltTable>;
 
-/** I11. `null` stands for an upload. URLs are compared as they will be requested, with their dots resolved. */
+/** I11. `null` means an upload. URLs are compared as they will be requested, with dot segments resolved. */
 export function admitsPrebuilt(table: PrebuiltTable | undefined, url: string | null): boolean {
   if (table === undefined || url === null) return table?.upload === true;
   const asked = plainUrl(url);
-  // Some servers decode a slash before they resolve the dots around it.
+  // Some servers decode an encoded slash before they resolve dot segments.
   if (asked === null || /(?:\/|%2f|%5c)(?:\.|%2e){2}(?:\/|%2f|%5c|;|$)/i.test(asked.pathname)) return false;
   return table.urls.some((admitted) => asked.href.startsWith(new URL(admitted).href));
 }

@@ -57,30 +57,32 @@ const pathPrefix = z
 const publicKey = z.string().refine(isPublicKey, 'a raw Ed25519 public key: 32 bytes in base64');
 
 const source = z.strictObject({
-  /** Left out, both stand for the pushed commits; no file can name those. */
+  /** If omitted, both default to the pushed commits, which a file cannot name explicitly. */
   origin: origin.optional().transform((named) => named ?? PUSHED_ORIGIN),
   ref: ref.optional().transform((named) => named ?? PUSHED_REF),
   ...accessShape,
   ...packageShape,
-  /** How often the origin is asked for a new commit of `ref`, which is then deployed. Left out: never. */
+  /**
+   * How often to poll the origin for a new commit of `ref`, which is then deployed. If omitted, there is no polling.
+   */
   poll: span('1s', '1d').optional(),
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
-  /** For all pushed commits of the target together. */
+  /** The limit for all pushed commits of the target together. */
   push_max_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
-  /** Only a package does without it. */
+  /** Required unless the source is a package. */
   minimum_revision: objectId.optional().transform((named) => named ?? ''),
   selection: z.enum(['ref-head', 'pinned-object', 'signed-authorization']).default('ref-head'),
   /** With `pinned-object`: the commit that is deployed. */
   commit: objectId.optional(),
-  /** With `signed-authorization`: the public keys whose word selects a commit. */
+  /** With `signed-authorization`: the public keys that may authorize a commit. */
   authorizers: list(publicKey),
   /** The authorities whose exported builds may be sealed here without building again. */
   builders: list(publicKey),
   recipe: relativePath.default('deployment/idunn/recipe.toml'),
   /** The text of the recipe for a commit that has no file at `recipe`. */
   fallback: z.strictObject({ recipe: z.string().max(262_144) }).optional(),
-  /** The submodules that are admitted; one that is not named here is refused. */
+  /** The allowed submodules. Any submodule that is not listed is refused. */
   submodule: list(z.strictObject({ path: relativePath, origin, ref, ...accessShape })),
   lfs_pointers: z.enum(['refuse', 'keep']).default('refuse'),
   outside_links: z.enum(['refuse', 'omit']).optional(),
@@ -89,7 +91,7 @@ const source = z.strictObject({
 
 const mount = z.strictObject({ source: absolutePath, destination: absolutePath, writable: z.boolean().default(false) });
 
-/** A place outside as `host:port`: a name or an IPv4 address, exactly one port. */
+/** An external destination as `host:port`: a name or an IPv4 address, and exactly one port. */
 const place = z
   .string()
   .max(260)
@@ -102,7 +104,7 @@ const network = z.strictObject({
   max_bytes: positive(Number.MAX_SAFE_INTEGER).default(4_096 * MEBIBYTE),
 });
 
-/** The kernel's least quota is a hundredth of a core. */
+/** The kernel's smallest quota is a hundredth of a core. */
 const cpuMillis = z.int().min(10).max(1_000_000);
 
 const runnerMount = z.strictObject({ source: absolutePath, destination: absolutePath.optional() });
@@ -133,15 +135,15 @@ const interpreter = z.strictObject({
   origin: z.enum(['host', 'input']).default('host'),
   path: machinePath.optional(),
   input: id.optional(),
-  /** Whether it may compile a recipe's `[[compiled]]` files ahead. */
+  /** Whether the interpreter may precompile a recipe's `[[compiled]]` files. */
   compile: z.boolean().optional(),
 });
 
-/** The name of a user or a group, never a number: numbers are what the machine answers. */
+/** The name of a user or group, never a numeric id. The machine resolves names to ids. */
 const accountName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_.-]{0,31}$/, 'the name of a user or group');
 const groupId = z.int().positive().max(4_294_967_294);
 
-/** Per-target directories in place of the fleet's. */
+/** Per-target directories that override the fleet's. */
 const roots = z.strictObject({
   source: absolutePath.optional(),
   cache: absolutePath.optional(),
@@ -160,7 +162,7 @@ const state = z.strictObject({
   backup_schedule: cronExpression.optional(),
   backup_time_zone: timeZone.unwrap().optional(),
   backup_keep: z.int().min(1).max(1_000).optional(),
-  /** Beside the workload's own users; the number has to be the name's. */
+  /** A group for the state, in addition to the workload's own users. `gid` must match the name. */
   group: z.strictObject({ name: accountName, gid: groupId }).optional(),
 });
 
@@ -178,9 +180,9 @@ const workload = z.strictObject({
   /** How long after a flip the hashed assets of earlier releases are still served. */
   keep_assets: span('0s', '365d').optional(),
   user: accountName.optional(),
-  /** Takes turns with `user`. */
+  /** Alternates with `user`. */
   alternate_user: accountName.optional(),
-  /** The primary group; that of `user` otherwise. */
+  /** The primary group. Defaults to that of `user`. */
   group: accountName.optional(),
   network: id.optional(),
   mount: list(mount),
@@ -206,9 +208,9 @@ const route = z.strictObject({
   name: id.optional(),
   protocol: z.enum(['http', 'tcp']).default('http'),
   listen,
-  /** By which the route is told apart from others on its address. */
+  /** The host names that distinguish the route from others on the same address. */
   names: list(routeName),
-  /** By which it is told apart from others of its names. */
+  /** The path prefixes that distinguish the route from others with the same names. */
   prefixes: z.array(pathPrefix).min(1).max(64).optional(),
   strip_prefix: z.boolean().optional(),
   sticky: z.union([z.boolean(), z.string().regex(/^cookie:[\w!#$%&'*+.^`|~-]{1,128}$/, STICKY)], STICKY).optional(),
@@ -223,7 +225,7 @@ const route = z.strictObject({
     .optional(),
   redirect: listen.optional(),
   proxy_protocol: z.boolean().default(false),
-  /** Peers whose forwarded headers are believed; left out: every peer on loopback. */
+  /** Peers whose forwarded headers are trusted. Defaults to every peer on loopback. */
   trusted_proxies: z
     .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
     .max(256)
@@ -293,15 +295,15 @@ const region = z.strictObject({
   files: z.union([z.literal('continuous'), span('1s', '1d')], '"continuous", or a time such as "15m"').prefault('15m'),
 });
 
-/** The whole vocabulary of a binding, by top-level field. */
+/** The schema of a binding, by top-level field. */
 export const bindingShape = {
   schema: z.literal('idunn.binding/v1'),
   target,
   node: id.default(OWN_NODE),
   replicas: positive(1_000).default(1),
-  /** The name of a file in `policies/`, without its ending. */
+  /** The name of a file in `policies/`, without its extension. */
   policy: id.optional(),
-  /** Whose sockets reach the target. Absent: only the operator's. */
+  /** The tenant whose sockets can reach the target. If omitted, only the operator's can. */
   tenant: tenantName.optional(),
   source,
   prebuilt: prebuiltTable.optional(),

@@ -5,7 +5,7 @@ import { durationMs, environmentName, machinePath, secretName, slotName, word } 
 
 const reference = z.strictObject({ secret: secretName });
 
-/** The value of a variable that is a secret's. Without a `[secret.NAME]` table the secret is a stored one. */
+/** A variable that takes its value from a secret. Without a `[secret.NAME]` table, the secret is a stored one. */
 export type SecretReference = z.infer<typeof reference>;
 
 export const isSecretReference = (value: unknown): value is SecretReference =>

@@ -30,7 +30,9 @@ const OF_PROCESS = [
 ] as const;
 const OF_WORKLOAD = ['single_process', 'user', 'alternate_user', 'group'] satisfies (keyof Binding['workload'])[];
 
-/** What is granted to a process is refused for a static release, and the reverse: nothing would act on it. */
+/**
+ * Refuses process settings for a static release, and static settings for a process, because they would have no effect.
+ */
 export function checkStaticBinding(document: Document, binding: Sections<BindingShape>): ConfigFault[] {
   const { workload, route } = binding;
   if (workload === undefined) return [];

@@ -3,7 +3,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
-/** What only a driver that confines its programs can give them, and the drivers that do. */
+/** Grants that need a sandboxing driver, and the drivers that support each. */
 const GIVEN_BY: readonly (readonly [field: keyof Binding['workload'], drivers: readonly string[]])[] = [
   ['unit_namespace', ['systemd']],
   ['relax', ['systemd']],
@@ -12,7 +12,7 @@ const GIVEN_BY: readonly (readonly [field: keyof Binding['workload'], drivers: r
   ['devices', ['systemd', 'container']],
 ];
 
-/** A grant that the driver would ignore is refused: the operator would believe in a confinement that is not there. */
+/** Refuses a grant that the driver would ignore, because the operator would rely on confinement that does not exist. */
 export function checkWorkloadGrants(document: Document, { workload }: Sections<BindingShape>): ConfigFault[] {
   if (workload === undefined) return [];
   return GIVEN_BY.flatMap(([field, drivers]): ConfigFault[] => {

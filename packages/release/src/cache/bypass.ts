@@ -5,13 +5,13 @@ import { absentAsNull } from '../adapters/files.ts';
 import type { CachedStep } from '../ports/step-cache-port.ts';
 import { isWithin, obstacleAbove, type TreeListing } from './listing.ts';
 
-/** The files of npm and Yarn themselves. Who names another input has thought of what the installation reads. */
+/** npm's and Yarn's own files. If a recipe lists any other input, its author has considered what the install reads. */
 const MANAGER_FILE = /^(?:package(?:-lock)?\.json|npm-shrinkwrap\.json|yarn\.lock|\.npmrc|\.yarn(?:rc|clean))$/;
 const MANIFEST_LIMIT_BYTES = 1_048_576;
 
 /**
- * Why the step might succeed with its inputs alone, and yet leave something else than it does in the whole tree; `null`
- * if nothing says so. A recipe is written once, and the source goes on changing.
+ * Returns why the step might succeed with only its inputs, yet produce a different result than in the whole tree.
+ * Returns `null` if there is no sign of that. A recipe is written once, but the source keeps changing.
  */
 export async function whyBypassed(
   tree: string,

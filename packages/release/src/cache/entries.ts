@@ -6,10 +6,10 @@ import { absentAsNull, removeTree } from '../adapters/files.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { TreeListing } from './listing.ts';
 
-/** Results that are kept of one step, so that going back and forth between two lockfiles stays quick. */
+/** How many results are kept per step, so switching back and forth between two lockfiles stays fast. */
 export const ENTRIES_PER_STEP = 3;
 
-/** Written last: without it a directory is no entry (F27). Its time says when the entry was last used. */
+/** Written last. Without it, a directory is not an entry (F27). Its modification time is the entry's last use. */
 const RECORD = 'entry.json';
 const LISTING = 'listing.json';
 const TREE = 'tree';
@@ -32,8 +32,8 @@ export interface CacheEntry {
 const placeOf = (directory: string, key: Digest): string => join(directory, key.slice('sha256:'.length));
 
 /**
- * The entry of a key in a target's directory, now marked as used; `null` unless record and listing are whole. Nothing
- * here is synced to disk, because whoever copies an entry compares every file with the listing.
+ * Opens the entry for a key in a target's directory, and marks it as used. Returns `null` unless its record and listing
+ * are intact. Nothing here is synced to disk, because every copy of an entry verifies each file against the listing.
  */
 export async function openEntry(directory: string, key: Digest, nowMs: number): Promise<CacheEntry | null> {
   const place = placeOf(directory, key);
@@ -44,7 +44,7 @@ export async function openEntry(directory: string, key: Digest, nowMs: number): 
   return { tree: join(place, TREE), listing: JSON.parse(text) as TreeListing };
 }
 
-/** Moves a tree out of every step's reach, in place of whatever the key had. */
+/** Moves a tree into the cache, where no step can reach it. Replaces any existing entry for the key. */
 export async function keepEntry(
   directory: string,
   about: Omit<EntryRecord, 'listing'> & { readonly key: Digest },
@@ -59,7 +59,7 @@ export async function keepEntry(
   await writeFile(join(place, RECORD), canonicalJson({ ...about, listing: digestBytes(text) }));
 }
 
-/** Deletes half entries, those that the plan cannot use, and beyond the limits those that were used longest ago. */
+/** Deletes incomplete entries, entries that the plan cannot use, and the least recently used ones beyond the limits. */
 export async function evictEntries(directory: string, { steps, cacheClearedBy }: AnyPlan): Promise<void> {
   const found: (EntryRecord & { readonly place: string; readonly usedMs: number })[] = [];
   for (const name of (await readdir(directory).catch(absentAsNull)) ?? []) {

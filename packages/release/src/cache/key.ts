@@ -10,7 +10,10 @@ export interface KeyFacts {
   readonly tools: Readonly<Record<string, string>>;
 }
 
-/** Names a step's result by all that the step is given. Limits of time, output and memory change no result. */
+/**
+ * Derives the cache key from everything that the step is given. Time, output and memory limits are excluded, because
+ * they do not change the result.
+ */
 export function cacheKey(plan: AnyPlan, { step, grant, inputs, tools }: KeyFacts): Digest {
   const programs = plan.launch === undefined ? [] : programsOf(plan.launch);
   return digestJson({

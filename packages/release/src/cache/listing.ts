@@ -9,7 +9,9 @@ import { giveWay } from '../adapters/give-way.ts';
 import { type Walked, walk } from '../adapters/walk.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
 
-/** A part of a tree by its content. Paths are from the top of the tree, a directory before what is in it. */
+/**
+ * A part of a tree, listed by content. Paths are relative to the tree's root. A directory comes before its contents.
+ */
 export interface TreeListing {
   readonly directories: readonly string[];
   readonly files: readonly ArtifactFile[];
@@ -17,11 +19,13 @@ export interface TreeListing {
 
 export const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(`${top}/`);
 
-/** The paths without those that lie in another. */
+/** Removes the paths that are nested in another path. */
 export const outermost = (paths: readonly string[]): readonly string[] =>
   [...new Set(paths)].filter((path) => !paths.some((top) => top !== path && isWithin(path, top))).toSorted();
 
-/** The first thing above a path that is no directory. A link there could lead anywhere on the host (I11). */
+/**
+ * Returns the first ancestor of a path that is not a directory. A link there could point anywhere on the host (I11).
+ */
 export async function obstacleAbove(tree: string, path: string): Promise<string | null> {
   const above = dirname(path);
   if (above === '.') return null;
@@ -31,7 +35,7 @@ export async function obstacleAbove(tree: string, path: string): Promise<string 
   return found === null || found.isDirectory() ? null : above;
 }
 
-/** What is at a path of the tree, and below it. Links are not followed. */
+/** Lists the entry at a path of the tree, and everything under it. Links are not followed. */
 export async function entriesAt(tree: string, path: string): Promise<readonly Walked[]> {
   const found = await lstat(join(tree, path)).catch(absentAsNull);
   if (found === null) return [];
@@ -42,7 +46,7 @@ export async function entriesAt(tree: string, path: string): Promise<readonly Wa
   return [{ kind: 'directory', path }, ...below.map((entry) => ({ ...entry, path: `${path}/${entry.path}` }))];
 }
 
-/** Digests the entries. Sockets, pipes and devices are left out. */
+/** Digests the entries. Skips sockets, pipes and devices. */
 export async function listingOf(tree: string, entries: readonly Walked[]): Promise<TreeListing> {
   const files: ArtifactFile[] = [];
   await atOnce(FILES_AT_ONCE, entries, async (entry) => {
@@ -64,8 +68,9 @@ export async function listingOf(tree: string, entries: readonly Walked[]): Promi
 }
 
 /**
- * Copies what is listed and nothing else, writable, each file compared with its digest. Answers whether all were as
- * listed. Everything gets one time: npm distrusts, and make rebuilds, whatever looks newer than its neighbours.
+ * Copies exactly the listed files, makes them writable, and verifies each against its digest. Returns whether all
+ * matched. All files get the same timestamp, because npm distrusts and make rebuilds any file that looks newer than the
+ * others.
  */
 export async function copyListing(from: string, to: string, listing: TreeListing, nowMs: number): Promise<boolean> {
   const { directories, files } = listing;
@@ -86,7 +91,7 @@ export async function copyListing(from: string, to: string, listing: TreeListing
   return isWhole;
 }
 
-/** Gone, or a link or a directory in the file's place. */
+/** Returns false if the file is gone, or was replaced by a link or a directory. */
 function unreadAsFalse(error: NodeJS.ErrnoException): false {
   if (error.code !== 'ELOOP' && error.code !== 'EISDIR') absentAsNull(error);
   return false;

@@ -22,7 +22,7 @@ export interface StepCacheOptions {
 
 type Step = CachedStep['step'];
 
-/** Each target has a directory of its own, so no target's step decides what another one gets. */
+/** Each target has its own directory, so one target's step cannot affect what another target gets. */
 export const stepCacheDirectory = (cache: string, target: string): string => join(cache, 'steps', target);
 
 export function createStepCache({ cache, stages, digests, clock }: StepCacheOptions): StepCachePort {
@@ -68,7 +68,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
   };
 }
 
-/** An input that is not there is no fault: its absence is in the key. */
+/** A missing input is not an error. Its absence is part of the key. */
 async function inputsOf(tree: string, step: Step): Promise<Outcome<TreeListing>> {
   const entries: (readonly Walked[])[] = [];
   for (const path of outermost(step.cache.inputs)) {
@@ -79,7 +79,10 @@ async function inputsOf(tree: string, step: Step): Promise<Outcome<TreeListing>>
   return ok(await listingOf(tree, entries.flat()));
 }
 
-/** Only the outputs reach the build. A change beside them would be missing from the release without a word. */
+/**
+ * Only the outputs are copied to the build. Any other change would be silently missing from the release, so it is
+ * refused.
+ */
 async function outputsAmong(
   ran: string,
   entries: readonly Walked[],
@@ -106,7 +109,7 @@ async function outputsAmong(
   return ok(entries.filter(isOutput));
 }
 
-/** Copies beside the tree first, so that a damaged entry changes nothing in it. */
+/** Copies to a directory next to the tree first, so a damaged entry leaves the tree unchanged. */
 async function restore(
   { tree: kept, listing }: CacheEntry,
   step: Step,

@@ -9,17 +9,17 @@ import type { SealedArtifact } from '../model/sealed-release.ts';
 import { artifactsOf } from './shelf.ts';
 
 /**
- * The artifacts of a build as one gzip stream: the length of their list in four bytes, the list, and the bytes of each
- * regular file in its order. The list says all that an archive's headers would, and the build digest covers it.
+ * The artifacts of a build as one gzip stream: the file list's length in four bytes, the list, then the bytes of each
+ * regular file in list order. The list replaces an archive's headers, and the build digest covers it.
  */
 export type Archive = AsyncIterable<Uint8Array>;
 
 const LIST_LIMIT_BYTES = 256 * 1_048_576;
 
-/** The stream is no whole archive. */
+/** The stream is not a complete, valid archive. */
 export class BrokenArchive extends Error {}
 
-/** A fault of either side reaches whoever reads the answer. */
+/** An error in the source or the codec reaches the reader of the returned stream. */
 const through = (source: Archive, codec: ReturnType<typeof createGzip>): Archive =>
   pipeline(Readable.from(source, { objectMode: false }), codec, () => undefined);
 
@@ -45,7 +45,7 @@ export class ArchiveReader implements AsyncDisposable {
     this.#chunks = through(archive, createGunzip())[Symbol.asyncIterator]();
   }
 
-  /** Comes first. */
+  /** Reads the file list. Call this first. */
   async list(): Promise<readonly SealedArtifact[]> {
     const whole = (bytes: number): Promise<Buffer> => buffer(this.#take(bytes));
     const length = (await whole(4)).readUInt32BE();

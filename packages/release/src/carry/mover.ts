@@ -21,22 +21,22 @@ import { relocatePlan, relocationQuestions } from './relocate.ts';
 /** A build that another machine sealed. */
 export interface ArrivingBuild {
   readonly build: Digest;
-  /** Of the machine that built it. */
+  /** The provenance digest from the machine that built it. */
   readonly provenance: Digest;
   readonly archive: Archive;
 }
 
-/** Takes releases from machine to machine by their bytes, without the source. Calls for one target take turns. */
+/** Moves releases between machines as bytes, without the source. Calls for one target run one at a time. */
 export interface ReleaseMover {
-  /** The completion record alone; `null` when the release is not here. */
+  /** Reads only the completion record. Returns `null` if the release is not on this machine. */
   record(release: Digest): Promise<SealedRelease | null>;
-  /** The bytes of a release, which were compared with its record. */
+  /** Verifies a release against its record and returns its bytes. */
   pack(release: Digest): Promise<Outcome<Archive>>;
-  /** This machine's plan for another's; refused with what the machine lacks. */
+  /** Adapts another machine's plan to this machine. A refusal names what this machine lacks. */
   relocate(plan: Plan, bound: BindingDocument): Promise<Outcome<Plan>>;
-  /** Whether the interpreters and the signer are still those of a plan. */
+  /** Whether this machine's interpreters and signer still match a plan. */
   fits(plan: Plan): Promise<boolean>;
-  /** `keep` is awaited before the first byte is installed, so that no collection takes the release. */
+  /** `keep` is awaited before the first byte is installed, so garbage collection cannot delete the release. */
   seal(plan: Plan, from: ArrivingBuild, keep: (release: Digest) => Promise<void>): Promise<Outcome<SealedRelease>>;
   discard(release: Digest): Promise<void>;
 }

@@ -11,7 +11,7 @@ import { type HostFacts, type HostQuestions, hostQuestions } from '../plan/host-
 import { checkIdentity, compileIdentity } from '../plan/identity.ts';
 import { hostInterpreters } from '../service/interpreters.ts';
 
-/** Another machine's plan and binding, with the paths of this fleet, and the machine that is to run them. */
+/** Another machine's plan and binding, rebased to this fleet's paths, and the machine that will run them. */
 export interface Relocation {
   readonly plan: Plan;
   readonly bound: BindingDocument;
@@ -19,7 +19,9 @@ export interface Relocation {
   readonly machine: string;
 }
 
-/** The binding may have been edited since the plan. What runs is the plan, so its users and its state are checked. */
+/**
+ * The binding may have been edited since the plan was made. The plan is what runs, so check the plan's users and state.
+ */
 function asPlanned({ plan: { launch, state }, bound }: Relocation): BindingDocument {
   const [user, other] = launch.identity?.users.map(({ name }) => name) ?? [];
   const group = launch.identity?.group.name;
@@ -33,7 +35,9 @@ function withBinding(fleet: Fleet, bound: BindingDocument): Fleet {
   return { ...fleet, bindings: new Map([...fleet.bindings, [bound.binding.target, bound]]) };
 }
 
-/** Nothing that only a build needs is asked for, nor the source of a secret: its value travels. */
+/**
+ * Omits the questions that only a build needs. Also omits the sources of secrets, because their values are transferred.
+ */
 export function relocationQuestions(relocation: Relocation): HostQuestions {
   const bound = asPlanned(relocation);
   const interpreters = hostInterpreters(relocation.plan.launch).map(({ path }) => path);
@@ -41,7 +45,7 @@ export function relocationQuestions(relocation: Relocation): HostQuestions {
   return { ...all, interpreters, programs: [], secrets: [], mounts: [], users: [], sandbox: false };
 }
 
-/** The plan that this machine would have made of the same commit and binding. */
+/** Returns the plan that this machine would have made from the same commit and binding. */
 export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<Plan> {
   const { plan, machine } = relocation;
   const bound = asPlanned(relocation);
@@ -72,7 +76,10 @@ export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<P
   });
 }
 
-/** An interpreter that only a migration uses keeps its digest, and the migration is refused where that differs. */
+/**
+ * An interpreter that only a migration uses keeps its planned digest. The migration is refused on a machine where the
+ * digest differs.
+ */
 function relocatedTransition(transition: TransitionContract, { interpreters }: HostFacts): TransitionContract {
   const migrations = transition.migrations.map((one) => {
     const { run } = one;

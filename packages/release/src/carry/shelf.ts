@@ -27,7 +27,7 @@ import { buildContent } from '../seal/seal.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { type BuildExport, openBuildExport, signBuildExport, statementOf } from './statement.ts';
 
-/** Written last: an export or a taken build is whole when it is there (F27). */
+/** Written last. An export or an imported build is complete once this file exists (F27). */
 export const STATEMENT = 'export.json';
 export const ARTIFACTS = 'artifacts.json';
 export const BYTES = 'artifacts';
@@ -38,16 +38,16 @@ export interface TakenBuild {
   readonly target: string;
 }
 
-/** What sealing takes carried bytes from. */
+/** The source from which sealing takes the bytes of an imported build. */
 export interface CarriedBuilds {
   /**
-   * Puts the artifacts of a build, each byte compared with its digest, where the plan's steps would have left them.
-   * `null` when the build is not here; else the digest of the provenance that came with it.
+   * Puts a build's artifacts where the plan's steps would have left them, and verifies every file against its digest.
+   * Returns the digest of the provenance that came with the build, or `null` if the build is not here.
    */
   place(build: Digest, stage: StageId, specs: readonly ArtifactSpec[]): Promise<Outcome<Digest | null>>;
 }
 
-/** Builds that go from fleet to fleet by their bytes. */
+/** Exports and imports builds between fleets, as bytes. */
 export interface BuildShelf extends CarriedBuilds {
   /**
    * Copies a sealed release of this fleet out as a directory `<build>` beneath `directory`, signed. An export that is
@@ -57,16 +57,18 @@ export interface BuildShelf extends CarriedBuilds {
     from: { readonly release: SealedRelease; readonly plan: AnyPlan; readonly root?: string },
     directory: string,
   ): Promise<Outcome<string>>;
-  /** Takes a build in that one of `builders` (raw public keys in base64) exported. A repeat changes nothing. */
+  /**
+   * Imports a build that one of `builders` (raw public keys in base64) exported. Repeating the call changes nothing.
+   */
   take(directory: string, builders: readonly string[]): Promise<Outcome<TakenBuild>>;
-  /** A build that was taken in; `null` when none of that digest was. */
+  /** Finds an imported build by digest. Returns `null` if there is none. */
   find(build: Digest): Promise<TakenBuild | null>;
   /** Where a build that was taken in is kept; `null` if it is not. */
   directoryOf(build: Digest): Promise<string | null>;
 }
 
 export interface BuildShelfOptions {
-  /** Where taken builds are kept, by digest. */
+  /** Where imported builds are stored, by digest. */
   readonly directory: string;
   readonly releases: string;
   readonly stages: string;
@@ -79,7 +81,7 @@ const nameOf = (build: Digest): string => build.slice('sha256:'.length);
 export function createBuildShelf({ directory, releases, stages, key, ids }: BuildShelfOptions): BuildShelf {
   const kept = (build: Digest): string => join(directory, nameOf(build));
 
-  /** Fills a draft beside its place and moves it there whole. */
+  /** Fills a draft directory next to the destination, then renames it into place. */
   async function published(
     beneath: string,
     build: Digest,
@@ -157,7 +159,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
       for (const spec of specs) {
         const artifact = source.artifacts.find(({ id }) => id === spec.id);
         if (artifact === undefined) return notAsSealed(spec.id);
-        // A pinned input is fetched and verified by itself.
+        // A pinned input is fetched and verified separately.
         if (spec.from === 'input') continue;
         const to = join(tree, spec.path);
         await removeTree(to);
@@ -170,7 +172,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
   };
 }
 
-/** The target whose build lies in this directory; `null` if it holds no whole one. */
+/** The target whose build is stored in this directory. `null` if the directory holds no complete build. */
 export async function exportedTarget(place: string): Promise<string | null> {
   const text = await readFile(join(place, STATEMENT), 'utf8').catch(absentAsNull);
   return text === null ? null : (statementOf(jsonOf(text))?.target ?? null);
@@ -191,7 +193,7 @@ interface Carried {
   readonly provenance: Digest;
 }
 
-/** A release of this fleet that came to the build, for a way back without anybody's export. */
+/** Finds a release of this fleet with the same build, so a rollback needs no export. */
 async function ownRelease(releases: string, build: Digest): Promise<Carried | null> {
   for (const name of (await readdir(releases).catch(absentAsNull)) ?? []) {
     const text = await readFile(join(releases, name, RECORD), 'utf8').catch(absentAsNull);
@@ -216,7 +218,7 @@ interface ReadExport {
   readonly provenance: string;
 }
 
-/** What an export says, and whether its lists and its provenance are what was signed. */
+/** Reads an export, and checks that its file list and provenance match what was signed. */
 async function readExport(from: string, builders: readonly string[]): Promise<Outcome<ReadExport>> {
   const [text, list, provenance] = await Promise.all(
     [STATEMENT, ARTIFACTS, PROVENANCE].map((name) => readFile(join(from, name), 'utf8').catch(absentAsNull)),
@@ -233,14 +235,14 @@ async function readExport(from: string, builders: readonly string[]): Promise<Ou
   return ok({ statement, text, artifacts, provenance });
 }
 
-/** The list of files, if its artifacts are those of the statement. */
+/** Returns the file list if its artifacts match the statement. */
 export function statedArtifacts({ content }: BuildExport, list: string): readonly SealedArtifact[] | null {
   const artifacts = artifactsOf(list);
   const named = artifacts?.map(({ id, kind, digest }) => ({ id, kind, digest })) ?? null;
   return canonicalJson(named) === canonicalJson(content.artifacts) ? artifacts : null;
 }
 
-/** The list of files, each artifact carrying its own digest and no path that leaves it; `null` otherwise. */
+/** Parses the file list. Returns `null` unless each artifact has the right digest and no path leaves the artifact. */
 export function artifactsOf(text: string): readonly SealedArtifact[] | null {
   const read = z.array(sealedArtifactSchema).safeParse(jsonOf(text));
   if (!read.success) return null;

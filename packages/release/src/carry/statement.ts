@@ -18,7 +18,7 @@ import { jsonOf } from '../package/manifest.ts';
 import type { BuildContent } from '../seal/seal.ts';
 
 export const BUILD_EXPORT = 'idunn.build-export/v1';
-/** What a build is holds in every fleet; which of them may deploy it, its own authorizer says. */
+/** A build statement is valid in every fleet. Each fleet's own authorizer decides whether to deploy the build. */
 const ANYWHERE = { fleet: '*', machine: '*' } as const;
 
 const digest = z
@@ -36,14 +36,17 @@ const contentSchema = z.strictObject({
   artifacts: z.array(z.strictObject({ id: text, kind: z.enum(['file', 'directory']), digest })),
 }) satisfies z.ZodType<BuildContent>;
 
-/** What a fleet says about a build that it sealed: its content, by which the digest proves itself. */
+/**
+ * A fleet's statement about a build that it sealed. It includes the content from which the build digest can be
+ * recomputed.
+ */
 export const buildExportSchema = z.strictObject({
   header: headerSchema,
   build: digest,
-  /** The target that was sealed from it there; in another fleet it may have another name. */
+  /** The target that the exporting fleet sealed the build for. It may have another name in another fleet. */
   target: text,
   content: contentSchema,
-  /** Over the bytes of the provenance that goes with it. */
+  /** The digest of the accompanying provenance. */
   provenance: digest,
 });
 export type BuildExport = z.infer<typeof buildExportSchema>;
@@ -64,7 +67,9 @@ export function signBuildExport(
   return signEnvelope({ header, build, ...words }, [key]);
 }
 
-/** Opens an export by whichever of the admitted builders signed it, and recomputes the build from its content (I2). */
+/**
+ * Verifies that one of the allowed builders signed an export, and recomputes the build digest from its content (I2).
+ */
 export function openBuildExport(envelope: unknown, builders: readonly VerificationKey[]): Outcome<BuildExport> {
   const build = statementOf(envelope)?.build ?? '';
   for (const key of builders) {
@@ -85,7 +90,7 @@ export function openBuildExport(envelope: unknown, builders: readonly Verificati
   return refused(refusal('builder-unknown', `None of ${builders.length} admitted builders signed the export.`));
 }
 
-/** What an envelope says, before or after somebody looked at its signature; `null` when it says nothing of a build. */
+/** Decodes an envelope's statement without checking its signature. Returns `null` if it is not a build statement. */
 export function statementOf(envelope: unknown): BuildExport | null {
   if (typeof envelope !== 'object' || envelope === null || !('payload' in envelope)) return null;
   return buildExportSchema.safeParse(jsonOf(Buffer.from(String(envelope.payload), 'base64'))).data ?? null;

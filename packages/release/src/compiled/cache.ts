@@ -18,7 +18,7 @@ export interface CompiledOptions extends EntryOptions {
   readonly machine: () => Promise<Json>;
 }
 
-/** Answers the checked file that stands for each of the launch's `compiled`, by `ARTIFACT/PATH`. */
+/** Returns the verified compiled file for each entry of the launch's `compiled`, keyed by `ARTIFACT/PATH`. */
 export type CompiledCache = (
   launch: LaunchContract,
   release: SealedRelease,
@@ -43,7 +43,7 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
       processes: granted.processes,
       cpuMillis: granted.cpuMillis ?? null,
     };
-    // The compiler as it is now, not as it was planned: a restart may run under a host's newer interpreter (I9).
+    // Use the current compiler, not the planned one, because a restart may run under a newer host interpreter (I9).
     const made = { compiler: await options.digests.digest(await realpath(compiler)), args, limits };
     const where = { machine: await options.machine(), key: options.key.keyId };
     const name = stageId(target, digestJson({ source: source.digest, ...made, ...where }));
@@ -78,7 +78,7 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
     });
 }
 
-/** Answers where the compiler was told to leave its result. */
+/** Returns the output path that was passed to the compiler. */
 async function compile(
   bench: WorkbenchStage,
   tool: WorkbenchTool,

@@ -8,10 +8,10 @@ import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
 export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;
 const PAYLOAD_TYPE = 'application/vnd.idunn.compiled.v1+json';
 const FILE = 'compiled';
-/** Written last. Its time of change says when the entry was last used. */
+/** Written last. Its modification time is the entry's last use. */
 const SIGNATURE = 'signature.json';
 
-/** Beside the releases, because the users of workloads can reach those. */
+/** Stored with the releases, because the workloads' users can access that directory. */
 export const compiledDirectory = (releases: string): string => join(releases, '.compiled');
 
 const namesIn = async (directory: string): Promise<readonly string[]> =>
@@ -31,14 +31,17 @@ export interface EntryOptions {
   readonly limitBytes?: number;
 }
 
-/** Compiled files on disk. Nothing is synced: what a crash tears fails its check, and is compiled again. */
+/** Compiled files on disk. Nothing is synced: a file that a crash corrupts fails its check and is compiled again. */
 export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMIT_BYTES }: EntryOptions) {
   const directory = compiledDirectory(releases);
   const publicKey = createPublicKey(key.privateKey);
   const signed = (name: string, digest: Digest) => signEnvelope({ name, digest }, [key], PAYLOAD_TYPE);
   const touch = (name: string) => utimes(join(directory, name, SIGNATURE), 0, clock.wallMs() / 1_000);
 
-  /** Every byte is read each time: a program of the daemon's own user can change the file and set its times back. */
+  /**
+   * Reads every byte each time, because a program that runs as the daemon's user can change the file and reset its
+   * timestamps.
+   */
   async function isWhole(name: string): Promise<boolean> {
     const [file, signature] = [join(directory, name, FILE), join(directory, name, SIGNATURE)];
     const [bytes, text] = [await lstat(file), await lstat(signature)];
@@ -48,7 +51,7 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
     return envelope.payload === payload && envelope.payloadType === payloadType && signedBy(envelope, { publicKey });
   }
 
-  /** Deletes the entries that were used longest ago. A program keeps the file that it has open. */
+  /** Deletes the least recently used entries. A running program keeps any file that it has open. */
   async function makeRoom(neededBytes: number): Promise<void> {
     const entries = [];
     for (const name of await namesIn(directory)) {
@@ -73,7 +76,10 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
       return whole ? 'whole' : 'damaged';
     },
 
-    /** Takes what a compiler left, whose processes are gone. `false`: it is no regular file, or too large. */
+    /**
+     * Stores the output of a compiler whose processes have exited. Returns `false` if it is not a regular file, or is
+     * too large.
+     */
     async keep(name: string, output: string): Promise<boolean> {
       const found = await lstat(output).catch(absentAsNull);
       if (found === null || !found.isFile() || found.size > limitBytes) return false;

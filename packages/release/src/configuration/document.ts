@@ -4,22 +4,22 @@ import { type ConfigFault, type ConfigLocation, unreadable, withoutCredentials }
 import { locate } from './locate.ts';
 import { fieldName, type Path } from './path.ts';
 
-/** A parsed TOML file that can say where each of its values is written. */
+/** A parsed TOML file that can report the location of each value. */
 export interface Document {
   readonly file: string;
   readonly text: string;
   readonly value: Readonly<Record<string, unknown>>;
-  /** Where the field is written; for an absent field the nearest table or value around it. */
+  /** The field's location. For a missing field, the location of the nearest enclosing table or value. */
   place(path: Path): ConfigLocation;
 }
 
 /** Configuration files are written by people; a larger one is a mistake. */
 export const CONFIGURATION_LIMIT_BYTES = 262_144;
 const DEPTH_LIMIT = 32;
-/** Of a line that a fault shows, so that many faults in one long line stay small. */
+/** How much of a line a fault shows, so that many faults in one long line stay small. */
 const SHOWN_CHARACTERS = 300;
 
-/** Strict TOML, with duplicate keys and unsafe ones refused. Answers the document or the one syntax fault. */
+/** Parses strict TOML, and refuses duplicate and unsafe keys. Returns the document or a single syntax fault. */
 export function parseDocument(source: string | Uint8Array, file: string): Document | ConfigFault {
   const decoded = decodeText(source);
   if ('fault' in decoded) return unreadable(file, decoded.fault);
@@ -57,7 +57,7 @@ export function parseDocument(source: string | Uint8Array, file: string): Docume
   }
 }
 
-/** The parser limits brackets, not the dots of a key. */
+/** The parser limits the nesting of brackets, but not of dotted keys. */
 function isDeeper(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1));

@@ -1,30 +1,30 @@
 import { type Code, type Outcome, type Refusal, refusal, refused, type TextFault } from '@idunn/kernel';
 
-/** A place in a configuration file, with the line as it is written there. Line and column count from 1. */
+/** A location in a configuration file, with the text of its line. Line and column start at 1. */
 export interface ConfigLocation {
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** The source line's text, by `withoutCredentials`. */
+  /** The source line's text, masked by `withoutCredentials`. */
   readonly text: string;
 }
 
-/** One mistake in a configuration file. A refusal carries all of them at once in its detail, as `{ faults }`. */
+/** One error in a configuration file. A refusal lists all of them in its detail, as `{ faults }`. */
 export interface ConfigFault extends ConfigLocation {
   readonly code: Code;
   /** The field, as a path: `step[2].argv`; empty for the file as a whole. */
   readonly field: string;
   /** What is wrong, in one sentence without a full stop. */
   readonly message: string;
-  /** The line of the other file, or of the same one, that the fault disagrees with. */
+  /** The line that the fault conflicts with, in this file or another. */
   readonly related?: ConfigLocation;
   /** The way out. It becomes the refusal's remedy, and is no part of the fault's JSON. */
   readonly remedy?: string;
 }
 
 /**
- * Faults reach the history and every viewer of the page. So a line shows no URL's user or password, and in fleet.toml
- * no URL's path, which is the secret of many a webhook. Columns stay as they are.
+ * Faults appear in the history and on the page, so this masks the user and password of every URL. In fleet.toml it also
+ * masks URL paths, which are the secret of many webhooks. Column positions are preserved.
  */
 export function withoutCredentials(line: string, file: string): string {
   const hide = (_: string, before: string, secret: string): string => before + '*'.repeat(secret.length);
@@ -32,17 +32,17 @@ export function withoutCredentials(line: string, file: string): string {
   return /(?:^|\/)fleet\.toml$/.test(file) ? shown.replaceAll(/(https?:\/\/[^\s"'/?]+[/?])([^\s"']+)/gi, hide) : shown;
 }
 
-/** The fault of a file that cannot be read, or not as text. */
+/** The fault for a file that cannot be read, or is not valid text. */
 export function unreadable(file: string, { line, column, shown, because }: TextFault): ConfigFault {
   const message = `the file cannot be read: ${because}`;
   const text = withoutCredentials(shown, file);
   return { code: 'configuration-unreadable', file, line, column, text, field: '', message };
 }
 
-/** At most so many faults are carried; the reason says how many there were. */
+/** A refusal carries at most this many faults. Its reason gives the total. */
 export const FAULT_LIMIT = 200;
 
-/** One refusal for all faults: their own code when they share it, else `configuration-invalid`. */
+/** Combines all faults into one refusal. It has their code if they all share one, otherwise `configuration-invalid`. */
 export function faultsRefusal(faults: readonly ConfigFault[]): Refusal {
   const [first] = faults;
   if (first === undefined) throw new TypeError('a refusal needs at least one fault');
@@ -57,7 +57,7 @@ export function faultsRefusal(faults: readonly ConfigFault[]): Refusal {
 
 export const refusedFaults = (faults: readonly ConfigFault[]): Outcome<never> => refused(faultsRefusal(faults));
 
-/** The faults that a refusal carries; empty when it is about something else. */
+/** The faults that a refusal carries. Empty for other kinds of refusal. */
 export function faultsOf(about: Refusal): readonly ConfigFault[] {
   const detail = about.detail;
   if (detail === null || typeof detail !== 'object' || !('faults' in detail)) return [];
@@ -65,8 +65,8 @@ export function faultsOf(about: Refusal): readonly ConfigFault[] {
 }
 
 /**
- * The faults for a terminal: place and message, then the line with a mark under the column. Control characters are
- * shown as `·`.
+ * Formats faults for a terminal: location and message, then the line with a mark under the column. Control characters
+ * are shown as `·`.
  */
 export function renderFaults(faults: readonly ConfigFault[]): string {
   return faults.map(renderFault).join('\n\n');
@@ -88,7 +88,7 @@ function excerpt({ line, column, text }: ConfigLocation): string[] {
 
 const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '·');
 
-/** Plain JSON: an absent `related` is left out. */
+/** Converts a fault to plain JSON. Omits `related` if it is undefined. */
 function faultJson(given: ConfigFault) {
   const { related, remedy: _, ...fault } = given;
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };

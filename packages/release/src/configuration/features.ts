@@ -2,13 +2,13 @@ import { type Document, faultAt } from './document.ts';
 import type { ConfigFault } from './fault.ts';
 import { type Path } from './path.ts';
 
-/** A part of the vocabulary that this version parses and does not act on yet. */
+/** A configuration feature that this version parses but does not implement yet. */
 export interface Unsupported {
-  /** The field; `*` stands for any key or element. */
+  /** The field's path. `*` matches any key or element. */
   readonly at: Path;
-  /** Which values are meant; absent: any. */
+  /** Selects the unsupported values. Defaults to all values. */
   readonly when?: (value: unknown) => boolean;
-  /** Names the feature for people: `static releases`. */
+  /** The feature's display name, such as `static releases`. */
   readonly feature: string;
 }
 
@@ -17,7 +17,7 @@ export const isNot =
   (value: unknown): boolean =>
     !supported.includes(value);
 
-/** Every use of an unsupported feature, refused by name; never ignored. */
+/** Returns a fault for every use of an unsupported feature, so none is silently ignored. */
 export function unsupportedFaults(document: Document, features: readonly Unsupported[]): readonly ConfigFault[] {
   return features.flatMap(({ at, when, feature }) =>
     matches(document.value, at).flatMap(({ path, value }) =>

@@ -50,7 +50,9 @@ export const absolutePath = z
     'an absolute path, without "..", ".", // or a slash at its end',
   );
 
-/** A path of the target's machine, which may run Windows. Planning holds it against that machine's system. */
+/**
+ * A path on the target's machine, which may run Windows. Planning checks it against that machine's operating system.
+ */
 export const machinePath = z
   .string()
   .max(4_096)
@@ -62,11 +64,14 @@ export const machinePath = z
 const WINDOWS_PATH =
   "an absolute path; for Windows like 'C:\\Tools\\app', in single quotes, with a drive and no backslash at its end";
 
-/** The place above `path` that a sandbox has of its own. Nothing of the host can be shown there. */
+/** The directory containing `path` that a sandbox reserves for itself. No host path can be mounted there. */
 export const sandboxPlaceOf = (path: string): string | undefined =>
   path === '/' ? '/' : ['/dev', '/idunn', '/proc', '/tmp'].find((place) => `${path}/`.startsWith(`${place}/`));
 
-/** Inside its root: no `..`, no `.`; `.` alone where the root itself may be meant. */
+/**
+ * A path that stays inside its root, without `..` or `.`. `relativePathOrRoot` also allows a lone `.` for the root
+ * itself.
+ */
 export const relativePath = z
   .string()
   .min(1)
@@ -127,7 +132,7 @@ export const cronExpression = z
 /** The field `time_zone`. The default is not the machine's zone, so that a plan means the same everywhere. */
 export const timeZone = z.string().refine(isTimeZone, 'an IANA time zone such as "Europe/Oslo"').default('UTC');
 
-/** Where a service's argv or environment word comes from when it is no literal. */
+/** The name of a slot, which supplies an argument or environment value that is not a literal. */
 export const slotName = z
   .string()
   .regex(

@@ -6,7 +6,7 @@ interface Position {
   readonly column: number;
 }
 
-/** As a tree, because paths written out would take their length once for every key below them. */
+/** Stored as a tree, because full paths would repeat each prefix for every key under it. */
 interface Known {
   position: Position | null;
   readonly below: Map<string | number, Known>;
@@ -14,7 +14,7 @@ interface Known {
 
 const nothing = (): Known => ({ position: null, below: new Map() });
 
-/** Where each value of a *valid* TOML text is written: at its key, or at the element for array elements. */
+/** Locates each value of a *valid* TOML text: at its key, or at the element itself in an array. */
 export function locate(text: string): (path: Path) => Position {
   const root = nothing();
   const note = (path: Path, node: AST.TOMLNode): void => {
@@ -51,7 +51,7 @@ export function locate(text: string): (path: Path) => Position {
     }
   };
 
-  // Both parsers accept TOML 1.1, so what the first one parsed the second one can place.
+  // Both parsers accept TOML 1.1, so the second can locate everything that the first parsed.
   for (const node of parseTOML(text, { tomlVersion: '1.1' }).body[0].body) {
     if (node.type === 'TOMLKeyValue') {
       walkKeyValue([], node);

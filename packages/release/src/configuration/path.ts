@@ -1,4 +1,4 @@
-/** The way into a TOML value: keys and array indexes. */
+/** A path into a TOML value: keys and array indexes. */
 export type Path = readonly (string | number)[];
 
 /** `['step', 2, 'argv']` as `step[2].argv`. */

@@ -4,12 +4,12 @@ import { type Document, faultAt } from './document.ts';
 import type { ConfigFault } from './fault.ts';
 import { fieldName, type Path } from './path.ts';
 
-/** The top-level fields that are valid, whatever is wrong with the others. */
+/** The top-level fields that are valid, even if others are not. */
 export type Sections<Shape extends z.ZodRawShape> = { readonly [K in keyof Shape]?: z.infer<Shape[K]> };
 
 /**
- * Holds each top-level field against its schema on its own, so that the checks between fields can still run on those
- * that are valid and every fault is reported in one go.
+ * Validates each top-level field separately. Cross-field checks can then still run on the valid ones, and all faults
+ * are reported at once.
  */
 export function parseSections<Shape extends z.ZodRawShape>(
   shape: Shape,
@@ -17,7 +17,7 @@ export function parseSections<Shape extends z.ZodRawShape>(
 ): { readonly sections: Sections<Shape>; readonly faults: readonly ConfigFault[] } {
   const faults: ConfigFault[] = [];
   const sections: Record<string, unknown> = {};
-  // TOML gives a line that is added at the end of a file to the last table.
+  // In TOML, a line added at the end of a file belongs to the last table.
   const placed = (fault: ConfigFault): ConfigFault => {
     const name = fault.field.slice(fault.field.lastIndexOf('.') + 1);
     if (fault.code !== 'unknown-field' || !Object.hasOwn(shape, name)) return fault;
@@ -62,7 +62,7 @@ function wrongValue(document: Document, path: Path, message: string): ConfigFaul
   return faultAt(document, path, 'invalid-value', `${fieldName(path)}: ${lowerFirst(message)}${hint}`);
 }
 
-/** Of several forms, the one that the value comes nearest to speaks: its faults lie deeper than the value itself. */
+/** For a union, report the faults of the closest alternative: the one whose faults are nested inside the value. */
 function unionFaults(document: Document, path: Path, issue: Issue & { code: 'invalid_union' }): ConfigFault[] {
   const nearest = issue.errors.find((issues) =>
     issues.some((inner) => inner.path.length > 0 || inner.code === 'custom'),

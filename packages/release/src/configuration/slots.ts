@@ -8,7 +8,10 @@ export const SLOT = new RegExp(`^${NAME}$`);
 /** Text, or a slot by its name. */
 export type TemplatePart = string | { readonly slot: string };
 
-/** A word taken apart: `sqlite:///{state-path:db}` holds a slot. Braces around anything else are text. */
+/**
+ * Splits a text into literals and slots. `sqlite:///{state-path:db}` contains a slot. Braces around anything else are
+ * literal text.
+ */
 export function partsOf(word: TemplatePart): readonly TemplatePart[] {
   if (typeof word !== 'string') return [word];
   // The name is captured, so it is every second piece.
@@ -16,6 +19,6 @@ export function partsOf(word: TemplatePart): readonly TemplatePart[] {
   return pieces.map((piece, index) => (index % 2 === 0 ? piece : { slot: piece })).filter((part) => part !== '');
 }
 
-/** The names of all slots of a word. */
+/** The names of all slots in a text. */
 export const slotsOf = (word: TemplatePart): readonly string[] =>
   partsOf(word).flatMap((part) => (typeof part === 'string' ? [] : [part.slot]));

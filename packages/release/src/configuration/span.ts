@@ -3,7 +3,7 @@ import { z } from 'zod';
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const SPAN = /^(\d{1,9})(ms|s|m|h|d)$/;
 
-/** Milliseconds of a text such as `500ms` or `7d`; `NaN` for any other text. */
+/** Converts a text such as `500ms` or `7d` to milliseconds. Returns `NaN` for any other text. */
 function spanMs(text: string): number {
   const [, count, unit] = SPAN.exec(text) ?? [];
   return Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];

@@ -1,4 +1,4 @@
-/** `C:\…`, whichever system reads it. */
+/** Whether a path has the form `C:\…`, regardless of the current operating system. */
 export const isWindowsPath = (path: string): boolean => /^[A-Za-z]:\\/.test(path);
 
 /** The rules are those of Microsoft's "Naming Files, Paths, and Namespaces". */
@@ -12,7 +12,7 @@ export function unfitForWindows(name: string): string | null {
   return DEVICE.test(name) ? `Windows takes ${name} for a device` : null;
 }
 
-/** With a drive, and written in the one way that Windows itself would write it. */
+/** Whether a path has a drive and is in the canonical form that Windows itself would write. */
 export const isPlainWindowsPath = (path: string): boolean =>
   isWindowsPath(path) &&
   (path.length === 3 ||

@@ -5,7 +5,7 @@ import type { ContractPort, ContractVerdict } from '../ports/contract-port.ts';
 import { orDiskRefusal } from '../service/work.ts';
 import type { Workbench } from './workbench.ts';
 
-/** What a refusal carries of a checker's output. It is stored with the transaction. */
+/** How much of a checker's output a refusal carries. It is stored with the transaction. */
 const WORDS = { lines: 30, characters: 300 };
 
 const unknown = (because: string, words: readonly string[] = []): Outcome<ContractVerdict> =>
@@ -48,13 +48,14 @@ export const createContractChecker = (
         return unknown(clauseOf(ran.refusal), words);
       }),
     );
-    // A full disk gives no verdict either: that refusal names the pair, so the operator can still go on.
+    // A full disk also yields `unknown`. The resulting refusal names the pair of documents, so the operator can still
+    // proceed.
     return judged.ok || judged.refusal.code === 'work-aborted' ? judged : unknown(clauseOf(judged.refusal));
   },
 });
 
 const clauseOf = ({ reason }: Refusal): string => reason.replace(/^Step |\.$/g, '');
 
-/** Only a program that ran to its own end has an exit code: a sandbox that could not be made also ends with 1. */
+/** Only a program that ran to completion has an exit code here. A sandbox that fails to start also exits with 1. */
 const exitOf = ({ code, detail }: Refusal): unknown =>
   code === 'step-failed' && typeof detail === 'object' && detail !== null && 'exit' in detail ? detail['exit'] : null;

@@ -10,13 +10,13 @@ export const DOCUMENT_LIMIT_BYTES = 32 * 1_048_576;
 export interface ContractDocument extends PlannedContract {
   readonly release: Digest;
   readonly digest: Digest;
-  /** What a checker sees the document as: its file's name, or empty for a directory. */
+  /** The name under which a checker sees the document: its file name, or empty for a directory. */
   readonly name: string;
-  /** By their paths below the document's directory. */
+  /** The files, keyed by their paths under the document's directory. */
   readonly files: readonly (readonly [string, ArtifactFile])[];
 }
 
-/** A document of the old release that the candidate does not have unchanged. `next` is `null` if it was dropped. */
+/** A document of the old release that the candidate changes or drops. `next` is `null` if it was dropped. */
 export interface ContractChange {
   readonly old: ContractDocument;
   readonly next: ContractDocument | null;
@@ -24,7 +24,7 @@ export interface ContractChange {
 
 type Declaring = Pick<Plan, 'contracts' | 'artifacts'>;
 
-/** What stands at a contract's path; a text says why that is no document. Links to files are followed. */
+/** Returns the document at a contract's path, or a string that says why there is none. Links to files are followed. */
 function documentAt(
   { artifact, path }: PlannedContract,
   plan: Declaring,
@@ -32,7 +32,7 @@ function documentAt(
 ): Pick<ContractDocument, 'digest' | 'name' | 'files'> | string {
   const all = artifacts.find(({ id }) => id === artifact)?.files ?? [];
   const one = regularFile(all, path);
-  // Checkers tell formats by a file's ending.
+  // Checkers detect the format from the file extension.
   const name =
     one === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
   const prefix = path === '' ? '' : `${path}/`;
@@ -48,7 +48,9 @@ function documentAt(
   return { name, files, digest: one?.digest ?? digestJson(files.map(([below, file]) => [below, file.digest])) };
 }
 
-/** A build that lacks a document of its own recipe is not sealed: no later one could be compared with it. */
+/**
+ * A build that lacks a document declared in its recipe is not sealed, because no later build could be compared with it.
+ */
 export function whyDocumentsUnfit(plan: Declaring, artifacts: readonly SealedArtifact[]): Refusal | null {
   for (const contract of plan.contracts ?? []) {
     const found = documentAt(contract, plan, artifacts);
@@ -69,7 +71,7 @@ function documentsOf(plan: Declaring, { release, artifacts }: SealedRelease): re
   });
 }
 
-/** Read from the records alone. A document that only the candidate has breaks nobody. */
+/** Computed from the records alone. A document that only the candidate has cannot break any client. */
 export function contractChanges(
   old: readonly [Declaring, SealedRelease],
   candidate: readonly [Declaring, SealedRelease],
@@ -81,6 +83,6 @@ export function contractChanges(
     .toSorted((left, right) => (left.old.id < right.old.id ? -1 : 1));
 }
 
-/** Names exactly these documents in this direction. Nothing else of the two builds is in it. */
+/** Identifies exactly these documents, in this direction. The digest covers nothing else of the two builds. */
 export const pairOf = (changes: readonly ContractChange[]): Digest =>
   digestJson(changes.map(({ old, next }) => [old.id, old.kind, old.digest, next?.kind ?? null, next?.digest ?? null]));

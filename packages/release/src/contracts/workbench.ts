@@ -15,19 +15,19 @@ const OUTPUT_LIMIT_BYTES = 16 * 1_048_576;
 type Ran = Promise<Outcome<RunReport>>;
 
 export interface WorkbenchTool {
-  /** What refusals call it. */
+  /** The tool's name in refusals. */
   readonly id: string;
-  /** The first word is an absolute path of the host. */
+  /** The first element is an absolute path on the host. */
   readonly argv: readonly string[];
   readonly timeoutMs: number;
   readonly limits: StepLimits;
   readonly mounts: readonly string[];
 }
 
-/** An empty directory, and a sandbox without network that starts in it. */
+/** An empty directory, and a sandbox without network access that starts in it. */
 export interface WorkbenchStage {
   readonly directory: string;
-  /** Copies a sealed file there; `false` if it is not what was sealed (I2). */
+  /** Copies a sealed file into the directory. Returns `false` if the file differs from what was sealed (I2). */
   place(
     from: { readonly release: Digest; readonly artifact: string },
     file: ArtifactFile,
@@ -38,7 +38,7 @@ export interface WorkbenchStage {
 
 export type Workbench = <T>(target: string, work: (bench: WorkbenchStage) => Promise<T>) => Promise<T>;
 
-/** Runs tools over sealed files. `runner` works in `stages`, which nobody else uses. */
+/** Runs tools on sealed files. `runner` works in `stages`, which nothing else uses. */
 export function createWorkbench(options: {
   readonly stages: string;
   readonly releases: string;
@@ -57,7 +57,7 @@ export function createWorkbench(options: {
   };
   let cleared: Promise<void> | null = null;
   return async (target, work) => {
-    // A stage that stays is only wasted space, and the next daemon tries again.
+    // A leftover stage only wastes space, and the next daemon retries the cleanup.
     cleared ??= clearLeftovers().catch(() => undefined);
     await cleared;
     const requestId = ids.fresh('tool');

@@ -21,7 +21,7 @@ const { host_keys: hostKeys, token_user: tokenUser } = accessShape;
 const ownPath = machinePath.refine(isAbsolute, 'an absolute path of this machine');
 const caFile = ownPath.optional();
 
-/** TOML gives a line that is added at the end of a file to the last table, and any name would do there. */
+/** In TOML, a line added at the end of a file belongs to the last table, which would otherwise accept any name. */
 const label = program.refine(
   (name) => !/^(?:targets|powers|directory|places|replaces)$/.test(name),
   'a field of the top level, which belongs above the first [table]',
@@ -86,10 +86,10 @@ export const agentShape = {
     .default({}),
 } as const;
 
-/** agent.toml: what the owner of another machine grants. */
+/** agent.toml: what the owner of a remote machine grants. */
 export type AgentFile = z.infer<z.ZodObject<typeof agentShape>>;
 
-/** Refused with every fault at once. `file` is the name that faults show. */
+/** Parses agent.toml. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseAgentFile(source: string | Uint8Array, file: string): Outcome<AgentFile> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);

@@ -3,10 +3,10 @@ import { absolutePath } from '../configuration/fields.ts';
 
 /** How a machine reaches an S3 bucket. */
 export interface BucketAccess {
-  /** The URL, which the bucket's driver reads. `bucket_region` is its parameter `region`. */
+  /** The bucket's URL, which its driver parses. `bucket_region` becomes the URL's `region` parameter. */
   readonly bucket: string;
   readonly credentials: { readonly file: string } | 'instance-role';
-  /** Trusted for the store in place of the public roots and those of the machine. */
+  /** A CA file to trust for the store, instead of the public roots and the machine's roots. */
   readonly caFile?: string;
 }
 

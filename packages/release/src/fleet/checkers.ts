@@ -18,14 +18,14 @@ const checker = z.strictObject({
       (argv) => names(argv, 'both') || (names(argv, 'old') && names(argv, 'new')),
       'the words hold {old} and {new}, or {both}',
     ),
-  /** The exit code that means breaking. 0 means compatible, and every other one unknown. */
+  /** The exit code that means breaking. 0 means compatible, and any other code means unknown. */
   breaking: positive(255).default(1),
   timeout_ms: durationMs(HOUR_MS).default(60_000),
   memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
-  /** What it needs of the host beyond /usr, shown read-only at the same place. */
+  /** Host paths that the checker needs in addition to /usr. They are mounted read-only at the same paths. */
   mounts: z.array(mount).max(64).default([]),
 });
 
-/** By the kind of contract. */
+/** The checkers, by kind of contract. */
 export const checkersTable = z.record(id, checker);
 export type Checkers = Readonly<z.infer<typeof checkersTable>>;

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { FleetFile } from './schema.ts';
 
-/** Where a fleet keeps what it makes; absolute paths. */
+/** The absolute directories where a fleet stores its data. */
 export interface Directories {
   /** The record store and keys. */
   readonly state: string;
@@ -9,11 +9,11 @@ export interface Directories {
   readonly runtime: string;
   readonly releases: string;
   readonly logs: string;
-  /** Git objects, pinned inputs and stages: all of it can be made again. */
+  /** Git objects, pinned inputs and stages. All of it can be recreated. */
   readonly cache: string;
 }
 
-/** Who asks, as far as the default directories depend on it. */
+/** The facts about the current user that determine the default directories. */
 export interface DirectoryOwner {
   readonly root: boolean;
   readonly home: string;
@@ -25,7 +25,8 @@ export interface DirectoryOwner {
 }
 
 /**
- * The directories of fleet.toml, relative ones from the fleet directory, with the documented defaults for the others.
+ * Resolves the directories in fleet.toml. Relative paths start at the fleet directory, and omitted ones get the
+ * documented defaults.
  */
 export function resolveDirectories(root: string, { id, directories }: FleetFile, account: DirectoryOwner): Directories {
   const defaults = account.root ? systemDirectories(id) : userDirectories(id, account);

@@ -17,7 +17,7 @@ import type { NotifierFile } from './schema.ts';
 import type { TelemetrySettings } from './telemetry.ts';
 import type { TenantSocket } from './tenants.ts';
 
-/** The certificate authority of a fleet. Its operator has agreed to the terms. */
+/** The certificate authority of a fleet. The fleet's operator has agreed to its terms. */
 export interface AcmeAuthority {
   readonly directory: string;
   readonly contact: string | null;
@@ -33,43 +33,46 @@ export interface Fleet {
   /** Endpoint ports for bindings that name none. */
   readonly ports: { readonly from: number; readonly to: number };
   readonly daemon: { readonly queueDepth: number; readonly parallel?: number; readonly latenessMs?: number };
-  /** Who is told of incidents. */
+  /** The notifiers that receive incidents. */
   readonly notify: readonly NotifierFile[];
   readonly telemetry?: TelemetrySettings;
-  /** Who reads repositories for a root daemon, where one is named, and whose local repositories are read. */
+  /**
+   * The account that reads repositories for a root daemon, if one is set, and the accounts whose local repositories may
+   * be read.
+   */
   readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
-  /** Absent: the engine's socket is at one of its usual places. */
+  /** If omitted, the container engine's socket is at one of its usual paths. */
   readonly containers?: { readonly socket: string };
   readonly acme?: AcmeAuthority;
-  /** The ladder that the page shows, by absolute paths. */
+  /** The ladder that the page shows. The paths are absolute. */
   readonly ladder?: { readonly file: string; readonly places: string | null };
   readonly checkers?: Checkers;
   readonly haproxy?: HaproxySettings;
   readonly registry?: RegistrySettings;
-  /** Absent: the machine is in no region. */
+  /** Omitted if the machine is not in a region. */
   readonly region?: RegionSettings;
-  /** Absent: backups stay on this machine. */
+  /** If omitted, backups stay on this machine. */
   readonly offsite?: OffsiteSettings;
-  /** Absent: the usual places. */
+  /** If omitted, the default paths apply. */
   readonly nginx?: NginxSettings;
   /** Profile name to its targets. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
   readonly nomad?: NomadSettings;
-  /** Absent: the daemon listens on no TCP port. */
+  /** If omitted, the daemon listens on no TCP port. */
   readonly page?: PageSettings;
-  /** Absent: only the operator has a socket. */
+  /** If omitted, only the operator has a socket. */
   readonly sockets?: readonly TenantSocket[];
-  /** Absent: no agent can attach. */
+  /** If omitted, no agent can attach. */
   readonly machines?: MachinesSettings;
-  /** The fleet as it is planned for another machine: `root` and `directories` are not there. */
+  /** Set when planning for a remote machine. `root` and `directories` do not exist on that machine. */
   readonly isElsewhere?: true;
   /** By target. */
   readonly bindings: ReadonlyMap<string, BindingDocument>;
 }
 
 /**
- * Puts the files together. Faults between files come beside it; what they are about is left out of the fleet. `unread`
- * names the binding files, without their ending, that are faulty themselves: their targets are unknown, not absent
+ * Assembles the fleet from its files, and also returns the faults between files. Whatever a fault concerns is omitted
+ * from the fleet. `unread` lists the invalid binding files, without extension. Their targets are unknown, not absent
  * (I10).
  */
 export function assembleFleet(
@@ -130,25 +133,25 @@ export function assembleFleet(
   };
 }
 
-/** The fleet with only the bindings of one machine. Paths, ports and users clash on one machine only. */
+/** The fleet with only one machine's bindings. Paths, ports and users can conflict only within a machine. */
 export function fleetOn(fleet: Fleet, node: string): Fleet {
   const isThere = ({ binding }: BindingDocument): boolean => binding.node === node;
   if ([...fleet.bindings.values()].every(isThere)) return fleet;
   return { ...fleet, bindings: new Map([...fleet.bindings].filter(([, bound]) => isThere(bound))) };
 }
 
-/** The daemon's directories on the machine that is planned for, by name. An agent guards its own. */
+/** The daemon's directories on the machine being planned for, by name. An agent protects its own directories. */
 export const ownDirectories = ({ directories, root, isElsewhere }: Fleet): readonly (readonly [string, string])[] =>
   isElsewhere === true ? [] : [...Object.entries(directories), ['fleet', root]];
 
-/** The bindings by target. One that claims what an earlier one has is left out, with a fault. */
+/** Indexes the bindings by target. A binding that conflicts with an earlier one is omitted, with a fault. */
 export function bindTogether(bindings: readonly BindingDocument[]): {
   readonly byTarget: ReadonlyMap<string, BindingDocument>;
   readonly faults: ConfigFault[];
 } {
   const faults: ConfigFault[] = [];
   const byTarget = new Map<string, BindingDocument>();
-  // Finding a place parses its file again, so only a fault asks for one.
+  // Finding a location parses its file again, so it is done only for a fault.
   const places = new Map<string, () => ConfigLocation>();
   const kinds = new Map<string, { readonly kind: string; readonly place: () => ConfigLocation }>();
   const claim = (binding: BindingDocument, path: readonly string[], key: string, message: string): boolean => {
@@ -185,7 +188,7 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
   return { byTarget, faults };
 }
 
-/** The handshake settles whether a connection speaks HTTP/2, before any path is known. */
+/** The TLS handshake decides whether a connection uses HTTP/2, before any path is known. */
 function checkSharedNames(
   { binding, document }: BindingDocument,
   others: Iterable<BindingDocument>,
@@ -207,13 +210,13 @@ function checkSharedNames(
 
 interface Claimed {
   readonly path: readonly string[];
-  /** `name` is host and path prefix: `''` for what no other route takes, `null` where names do not matter. */
+  /** `name` is the host plus path prefix. It is `''` for the catch-all route, and `null` where names do not matter. */
   readonly key: { readonly address: string; readonly name: string | null };
   readonly kind: string;
   readonly message: string;
 }
 
-/** What a route takes for itself: its names on its address, and the address from which it is redirected to. */
+/** What a route claims: its names on its address, and the address that redirects to it. */
 function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[] {
   if (route === undefined) return [];
   const { listen, redirect, protocol, tls } = route;
@@ -235,7 +238,7 @@ function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[
   return [...claimed, { path: ['route', 'redirect'], key: from, kind: `redirects${through}`, message: '' }];
 }
 
-/** The route's name: its own, else the target's; `null` without a route. */
+/** The route's name, which defaults to the target's. `null` if there is no route. */
 export function routeName({ binding }: BindingDocument): string | null {
   return binding.route === undefined ? null : (binding.route.name ?? binding.target);
 }

@@ -1,13 +1,13 @@
 import { z } from 'zod';
 
-/** Where this machine's HAProxy is. */
+/** The paths and port of this machine's HAProxy. */
 export interface HaproxySettings {
   /** Its master socket (`-S`). */
   readonly socket: string;
   /** A directory that it reads (`-f`), in which Idunn keeps its files. */
   readonly directory: string;
   readonly program: string;
-  /** The port on loopback at which it reaches the router, for the routes of a region. */
+  /** The loopback port at which HAProxy reaches the router, for the routes of a region. */
   readonly router_port: number;
 }
 
@@ -23,6 +23,6 @@ export const haproxyTable = z.strictObject({
   router_port: z.int().min(1).max(65_535).default(18_999),
 });
 
-/** Without a `[haproxy]` table, the places are Debian's. */
+/** Without a `[haproxy]` table, Debian's paths are used. */
 export const haproxyOf = (fleet: { readonly haproxy?: HaproxySettings | undefined }): HaproxySettings =>
   fleet.haproxy ?? haproxyTable.parse({});

@@ -15,7 +15,7 @@ const isAddress = (text: string): boolean =>
 export const machinesTable = z
   .strictObject({
     listen: z.string().refine(isAddress, { message: 'an IP address and a port, as "10.8.0.1:7443"', abort: true }),
-    /** What agents dial, where that is not the address itself. */
+    /** The URL that agents connect to, if it differs from the listen address. */
     url: z
       .url({ protocol: /^wss?$/, error: 'a ws or wss URL' })
       .max(300)

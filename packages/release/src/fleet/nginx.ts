@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { port } from '../configuration/fields.ts';
 
-/** Between quotes, nginx takes such a path as it stands: no variable, escape or pattern. */
+/** nginx reads such a path literally between quotes, because it contains no variable, escape or pattern. */
 export const isNginxPath = (path: string): boolean => /^\/[^\p{Cc}"$\\*?[\]:]*$/u.test(path);
 export const NGINX_PATH = 'an absolute path without any of " $ \\ * ? [ ] :';
 
@@ -11,12 +11,12 @@ const path = z.string().max(1_024).refine(isNginxPath, NGINX_PATH);
 export const nginxTable = z.strictObject({
   program: path.default('/usr/sbin/nginx'),
   configuration: path.default('/etc/nginx/nginx.conf'),
-  /** Directories whose `*.conf` the main file includes, in the block of that name. */
+  /** Directories whose `*.conf` files the main file includes, in the `http` and `stream` blocks. */
   http: path.default('/etc/nginx/conf.d'),
   stream: path.default('/etc/nginx/stream.d'),
-  /** Durable, and open to nginx's workers. */
+  /** Must be persistent, and accessible to nginx's workers. */
   links: path.default('/var/lib/idunn-nginx'),
-  /** On loopback. Below 1024, no other user can answer in nginx's place. */
+  /** A loopback port. If it is below 1024, no other user can bind it and impersonate nginx. */
   status_port: port.default(981),
 });
 

@@ -5,9 +5,9 @@ import { type BucketAccess, bucketAccess, bucketFields, hasOneCredential, ONE_CR
 
 /** The `[offsite]` of fleet.toml. */
 export interface OffsiteSettings extends BucketAccess {
-  /** Public age keys. The secret key of any one of them opens a backup. */
+  /** Public age keys. The secret key of any one of them decrypts a backup. */
   readonly recipients: readonly string[];
-  /** Of the fleet's own backup, and of targets that have no schedule of their own. */
+  /** The schedule for the fleet's own backup, and for targets without their own schedule. */
   readonly schedule: Schedule;
   readonly keepDays: number;
   /** Targets whose data stays on this machine. */

@@ -14,7 +14,7 @@ export const pageTable = z
         .default('127.0.0.1'),
       port,
     }),
-    /** The address in the browser, where TLS ends here or at a proxy. */
+    /** The address in the browser, if TLS terminates here or at a proxy. */
     origin: z
       .url({ protocol: /^https$/, error: 'an https URL', abort: true })
       .max(300)

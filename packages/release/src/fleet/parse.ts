@@ -14,7 +14,7 @@ const unsupportedInFleet: readonly Unsupported[] = [
   { at: ['profiles', '*', 'placement'], feature: 'placements of profiles' },
 ];
 
-/** Parses fleet.toml; refused with every fault at once. `file` is the name that faults show. */
+/** Parses fleet.toml. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseFleet(source: string | Uint8Array, file: string): Outcome<FleetDocument> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);

@@ -1,5 +1,8 @@
-/** The accounts that read repositories for a root daemon where its fleet names nobody: the first that there is. */
+/** The default accounts that read repositories for a root daemon. The first one that exists is used. */
 const DEFAULT_READERS = ['idunn-reader', 'nobody'] as const;
 
-/** Who may be the reader of a root daemon, the first that this machine has; `named` is what fleet.toml says. */
+/**
+ * The candidate reader accounts of a root daemon. The first one that exists on this machine is used. `named` is the
+ * value in fleet.toml.
+ */
 export const readersOf = (named: string | null): readonly string[] => (named === null ? DEFAULT_READERS : [named]);

@@ -19,13 +19,16 @@ export interface RegionSettings extends BucketAccess {
   /** How long the data of old stamps stays in the bucket. */
   readonly keepMs: number;
   readonly rebalance: 'manual' | 'auto';
-  /** `null`: only a person's word proves the end of a machine. */
+  /** `null` means that only an operator's declaration proves that a machine has ended. */
   readonly end: RegionEnd | null;
-  /** The program that adds and removes machines, and how many stay at least. */
+  /** The program that adds and removes machines, and the minimum number of machines. */
   readonly scale: { readonly command: readonly string[]; readonly least: number } | null;
 }
 
-/** `afterMs`: of silence. `pauseMs`: between two machines. In `command`, `{machine}` stands for the member's name. */
+/**
+ * `afterMs` is how long a machine must be silent. `pauseMs` is the pause between ending two machines. In `command`,
+ * `{machine}` is replaced by the member's name.
+ */
 export type RegionEnd =
   | {
       readonly driver: 'program';

@@ -4,13 +4,16 @@ import { REGISTRY_HOST_PATTERN } from '../package/reference.ts';
 
 /** `[registry]`: how the daemon reaches the registries of packages. */
 export const registryTable = z.strictObject({
-  /** Logins in the format of Docker's config.json, in place of that file. */
+  /** A file with logins in the format of Docker's config.json, used instead of that file. */
   auth_file: absolutePath.optional(),
-  /** Trusted for registries beside the public roots. */
+  /** A CA file to trust for registries, in addition to the public roots. */
   ca_file: absolutePath.optional(),
-  /** Those that may speak HTTP without TLS, as loopback always may. */
+  /** The registries that may use HTTP without TLS. Loopback always may. */
   plain_http: z.array(z.string().regex(REGISTRY_HOST_PATTERN, 'HOST or HOST:PORT')).max(64).optional(),
-  /** Packs with the media types that GitLab's registry knows. By default only for a host with `gitlab` in its name. */
+  /**
+   * Packs with the media types that GitLab's registry accepts. By default, this is on only for a host with `gitlab` in
+   * its name.
+   */
   plain_media_types: z.boolean().optional(),
 });
 

@@ -31,7 +31,7 @@ const notifier = z
     /** A file with the secret that each delivery is signed with; never the secret itself. */
     secret_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
     command: z.array(word.min(1).max(4_096)).min(1).max(64).optional(),
-    /** Only incidents of these codes; all of them when it is left out. */
+    /** Sends only incidents with these codes. Defaults to all incidents. */
     codes: z.array(word).min(1).max(256).optional(),
   })
   .refine(({ webhook, command }) => (webhook === undefined) !== (command === undefined), 'either webhook or command')
@@ -47,7 +47,7 @@ export type NotifierFile = z.infer<typeof notifier>;
 
 const members = z.array(target).min(1).max(10_000);
 
-/** The whole vocabulary of fleet.toml, by top-level field. */
+/** The schema of fleet.toml, by top-level field. */
 export const fleetShape = {
   schema: z.literal('idunn.fleet/v1'),
   id,
@@ -63,11 +63,11 @@ export const fleetShape = {
   ports: z.strictObject({ from: port, to: port }).default({ from: 20_000, to: 29_999 }),
   daemon: z
     .strictObject({
-      /** Commands that may wait behind one target's running transaction. */
+      /** How many commands may queue behind one target's running transaction. */
       queue_depth: positive(16).default(8),
-      /** Targets of one batch that are at work at once. */
+      /** How many targets of one batch are processed concurrently. */
       parallel: positive(64).optional(),
-      /** How long after its time a scheduled deployment may still begin its handover. */
+      /** How long after its scheduled time a deployment may still begin its handover. */
       lateness_ms: positive(86_400_000).optional(),
     })
     .default({ queue_depth: 8 }),
@@ -85,7 +85,7 @@ export const fleetShape = {
       directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),
       agree_to_terms: z.literal(true, 'true, once you agree to the terms of service of the authority'),
       contact: z.email('an e-mail address').max(254).optional(),
-      /** Trusted for the directory in place of the public roots. */
+      /** A CA file to trust for the ACME directory, instead of the public roots. */
       ca_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
     })
     .optional(),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { absolutePath, nameOf } from '../configuration/fields.ts';
 
-/** Records name the operator's tenant `local`, so no other may be called so. */
+/** Records call the operator's tenant `local`, so no other tenant may use that name. */
 export const tenantName = nameOf('a tenant').refine((name) => name !== 'local', '"local" is the operator’s tenant');
 
 const socket = z.strictObject({
@@ -11,7 +11,7 @@ const socket = z.strictObject({
   tenant: tenantName,
 });
 
-/** The `[[socket]]` tables of fleet.toml. Whoever is in a socket's group asks as its actor, for its tenant. */
+/** The `[[socket]]` tables of fleet.toml. Any member of a socket's group acts as that socket's actor and tenant. */
 export const socketTables = z
   .array(socket)
   .max(64)

@@ -1,6 +1,9 @@
 import type { Companion, LaunchContract } from './plan.ts';
 
-/** The contract of one companion or job: its own program and arguments, and everything else of the main process. */
+/**
+ * The launch contract of one companion or job: its own program and arguments, with everything else from the main
+ * process.
+ */
 export function companionLaunch(
   launch: LaunchContract,
   { program, becomes, args }: Pick<Companion, 'program' | 'becomes' | 'args'>,
@@ -9,12 +12,12 @@ export function companionLaunch(
   return { ...shared, program, ...(becomes === undefined ? {} : { becomes }), args };
 }
 
-/** The names of its companions and jobs. */
+/** The names of a launch's companions and jobs. */
 export const joinedNames = ({ companions = [], jobs = [] }: LaunchContract): readonly string[] => [
   ...companions.map(({ name }) => name),
   ...jobs.map(({ id }) => id),
 ];
 
-/** How long the slowest of them takes to count as started, in milliseconds. */
+/** The longest time that any companion needs to count as started, in milliseconds. */
 export const longestSettleMs = (companions: readonly Pick<Companion, 'settleMs'>[] = []): number =>
   Math.max(0, ...companions.map(({ settleMs }) => settleMs));

@@ -1,14 +1,15 @@
-// What a plan says to a driver other than the built-in ones. A plan for those has none of it, and keeps its digest.
+// The plan's settings for drivers other than the built-in ones. A plan for the built-in drivers has none of them, so
+// its digest is unaffected.
 
 import type { ContainerContract, NomadContract, SystemdSettings } from '@idunn/schemas/plan-types';
 
-/** Who starts and holds a program in the daemon's place. */
+/** The external manager that starts and supervises a program instead of the daemon. */
 export type ManagerContract = SystemdContract | ContainerContract | NomadContract;
 
 /** A transient unit for each activation. */
 export type SystemdContract = Omit<SystemdSettings, 'relaxed'> & { readonly relaxed: readonly Protection[] };
 
-/** What a unit has unless its binding names it in `workload.relax`. */
+/** The protections that a unit has, unless its binding lists them in `workload.relax`. */
 export const PROTECTIONS = [
   'protect-system',
   'protect-home',

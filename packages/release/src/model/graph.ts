@@ -23,7 +23,7 @@ interface Offering {
 
 type Routed = { readonly listen: Address } | null;
 
-/** How a service stands to other targets. */
+/** How a service relates to other targets. */
 export interface GraphContract {
   readonly dependencies: readonly PlannedDependency[];
   readonly after: readonly string[];
@@ -35,9 +35,12 @@ export interface PlannedDependency {
   readonly kind: (typeof DEPENDENCY_KINDS)[number];
   readonly capability: string;
   readonly schema: string;
-  /** The target that meets it; `null` for one outside the fleet, and for an optional one that nobody meets. */
+  /**
+   * The target that provides it. `null` for a provider outside the fleet, and for an optional dependency that nothing
+   * provides.
+   */
   readonly provider: string | null;
-  /** The provider's stable route, or the external endpoint. Absent: there is neither. */
+  /** The provider's stable route, or the external endpoint. Omitted if there is neither. */
   readonly address?: Address;
   /** Only a provider outside the fleet has one. */
   readonly probe?: ExternalProbe;
@@ -48,16 +51,16 @@ export type ExternalProbe = { readonly address: Address; readonly timeoutMs: num
   | { readonly kind: 'http'; readonly path: string; readonly statuses: readonly number[] }
 );
 
-/** A dependency that a target of the fleet must meet, with those that the bindings allow to. */
+/** A dependency that a target in the fleet must provide, with the candidate targets that the bindings allow. */
 export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capability' | 'schema'> {
   readonly candidates: readonly string[];
 }
 
-/** What a recipe says of its target's place among the others, under its binding. */
+/** What a recipe declares about its target's relations to other targets, given its binding. */
 export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offering {
   readonly address: Address | null;
   readonly dependencies: readonly OpenDependency[];
-  /** Those that the binding takes from outside the fleet. They order nothing. */
+  /** The dependencies that the binding satisfies from outside the fleet. They do not affect ordering. */
   readonly external?: readonly PlannedDependency[];
 }
 

@@ -4,5 +4,5 @@ import type { LaunchContract } from './plan.ts';
 export const hasDynamicUser = ({ manager }: LaunchContract): boolean =>
   manager?.driver === 'systemd' && manager.dynamicUser;
 
-/** Whether the program runs as another user than the daemon. */
+/** Whether the program runs as a different user from the daemon. */
 export const hasOwnUser = (launch: LaunchContract): boolean => launch.identity !== undefined || hasDynamicUser(launch);

@@ -7,9 +7,9 @@ export interface PackageContract {
   readonly repository: string;
   /** Over the exact bytes of the package's manifest. */
   readonly digest: Digest;
-  /** The build that sealing must come to. */
+  /** The build that sealing must produce. */
   readonly build: Digest;
-  /** What the builder fetched and ran. It is a part of the build's digest, and nothing here does it again. */
+  /** What the builder fetched and ran. It is part of the build's digest, and is not repeated here. */
   readonly made: {
     readonly inputs: readonly { readonly id: string; readonly sha256: Digest }[];
     readonly steps: readonly {
@@ -22,6 +22,6 @@ export interface PackageContract {
   };
 }
 
-/** The `ref` that plans the very same source again. */
+/** The `ref` that selects exactly the same source again. */
 export const pinnedRef = (plan: { readonly package?: PackageContract; readonly source: SourceFacts }): string =>
   plan.package?.digest ?? plan.source.commit;

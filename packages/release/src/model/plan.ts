@@ -47,42 +47,42 @@ export interface Plan {
   readonly launch: LaunchContract;
   readonly health: HealthContract;
   readonly continuity: ContinuityContract;
-  /** Whose second freeze holds this deployment too; `null`: only the operator's. */
+  /** The steward whose separate freeze also holds this deployment. `null` if only the operator's freeze applies. */
   readonly steward: Steward | null;
-  /** Absent: the target is the operator's alone. */
+  /** Omitted if the target belongs only to the operator. */
   readonly tenant?: string;
   readonly state: StateContract | null;
-  /** Absent: the recipe has no migration, and the binding permits no transition. */
+  /** Omitted if the recipe has no migration and the binding permits no transition. */
   readonly transition?: TransitionContract;
-  /** A gated program is tried on a copy of its state before its fence; `null` for every other. */
+  /** A gated program is rehearsed on a copy of its state before its fence. `null` for any other program. */
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
-  /** The directory of an artifact whose pages the router gives in the service's place. Absent: none. */
+  /** An artifact directory with error pages that the router serves on the service's behalf, if any. */
   readonly errorPages?: { readonly artifact: string; readonly path: string };
   readonly capabilities: readonly PlannedCapability[];
-  /** Documents that the next build is compared with. Absent: none. */
+  /** Documents that the next build is compared with, if any. */
   readonly contracts?: readonly PlannedContract[];
-  /** Absent: it needs nothing, and names no other target. */
+  /** Omitted if the target has no dependencies and names no other target. */
   readonly graph?: GraphContract;
   readonly rollout: RolloutContract;
   readonly deadlines: PhaseDeadlines;
-  /** How long the incumbent may finish what it holds, in milliseconds. */
+  /** How long the incumbent may take to finish its open requests, in milliseconds. */
   readonly drainMs: number;
   /** How many sealed releases are kept for rollback, the admitted one included. */
   readonly retainReleases: number;
   /** The target's service signer: the trust anchor's raw public key (base64) and its key id. */
   readonly signer: { readonly keyId: string; readonly publicKey: string };
-  /** What the binding gives and the recipe does not ask for: `environment.DEBUG`, `secret.token`. Absent: nothing. */
+  /** What the binding grants but the recipe does not request, if anything: `environment.DEBUG`, `secret.token`. */
   readonly unasked?: readonly string[];
-  /** The last `up --no-cache`, by its transaction: no result of a step from before it is reused. */
+  /** The transaction of the last `up --no-cache`. No step result from before it is reused. */
   readonly cacheClearedBy?: string;
-  /** Absent: the steps make the artifacts. */
+  /** Omitted if the steps build the artifacts. */
   readonly prebuilt?: PrebuiltContract;
-  /** Absent: the source is a commit. */
+  /** Omitted if the source is a commit. */
   readonly package?: PackageContract;
-  /** Absent: the service stays on its machine. */
+  /** Omitted if the service stays on its machine. */
   readonly region?: RegionContract;
-  /** How many replicas the binding asks for. Absent: one. */
+  /** How many replicas the binding asks for. Defaults to one. */
   readonly replicas?: number;
 }
 
@@ -96,14 +96,17 @@ export interface PinnedInput {
 export interface LaunchContract {
   readonly program: LaunchProgram;
   /**
-   * What `program`, a start script, turns into by `exec`: this is what is observed to run and what the release is
-   * sealed with. Its argv is the script's to say. Absent: `program` stays what it is.
+   * If `program` is a start script, the program that it runs with `exec`. This is what Idunn observes running, and what
+   * the release is sealed with. The script decides its argv. Omitted if `program` does not replace itself.
    */
   readonly becomes?: LaunchProgram;
   readonly args: readonly LaunchValue[];
-  /** The working directory of every program of that artifact. Absent, and for any other: its artifact's top. */
+  /**
+   * The working directory of every program in that artifact. If omitted, and for programs in other artifacts, it is the
+   * artifact's root.
+   */
   readonly cwd?: { readonly artifact: string; readonly path: string };
-  /** Absent: the whole release is read-only. */
+  /** If omitted, the whole release is read-only. */
   readonly writable?: WritablePaths;
   readonly environment: Readonly<Record<string, LaunchValue>>;
   /** Each becomes a 0600 file `secrets/<name>` of the activation directory, and the value of its variables (F30). */
@@ -117,36 +120,36 @@ export interface LaunchContract {
     readonly socket?: true;
   } | null;
   readonly limits: ResourceLimits;
-  /** Whom the program runs as; absent: the daemon's own user. */
+  /** The user that the program runs as. Defaults to the daemon's own user. */
   readonly identity?: WorkloadIdentity;
-  /** Who starts the program; absent: the daemon itself. */
+  /** The manager that starts the program. If omitted, the daemon starts it. */
   readonly manager?: ManagerContract;
-  /** The binding's word that the program never forks, which stands in for a control group. */
+  /** The binding declares that the program never forks. This substitutes for a control group. */
   readonly singleProcess: boolean;
-  /** Further processes with the same environment, secrets, user and limits. Absent: none. */
+  /** Additional processes, if any, with the same environment, secrets, user and limits. */
   readonly companions?: readonly Companion[];
-  /** Absent: none. */
+  /** Omitted if there are no jobs. */
   readonly jobs?: readonly PlannedJob[];
-  /** Absent: the recipe names none, or the binding does not allow them. */
+  /** Omitted if the recipe lists none, or the binding does not allow them. */
   readonly compiled?: readonly CompiledFile[];
 }
 
-/** A program that runs at the times of a schedule, in the admitted activation and with its environment. */
+/** A program that runs on a schedule, in the admitted activation and with its environment. */
 export interface PlannedJob {
   readonly id: string;
   readonly program: LaunchProgram;
   readonly args: readonly LaunchValue[];
   readonly schedule: Schedule;
-  /** What a time does that comes while the job runs. */
+  /** What happens if a run is due while the job is still running. */
   readonly overlap: 'skip' | 'queue' | 'replace';
   readonly timeoutMs: number;
 }
 
-/** A further process that runs beside the main one for as long as the activation, such as a worker. */
+/** An additional process, such as a worker, that runs alongside the main one for the life of the activation. */
 export interface Companion {
   readonly name: string;
   readonly program: LaunchProgram;
-  /** What a start script turns into by `exec`. */
+  /** The program that a start script runs with `exec`. */
   readonly becomes?: LaunchProgram;
   readonly args: readonly LaunchValue[];
   /** It counts as started once it has run this long, in milliseconds. */
@@ -156,7 +159,10 @@ export interface Companion {
   readonly onExit: 'restart-process' | 'restart-target';
 }
 
-/** What is started, and what it turns into where it is a start script. A companion adds only a further interpreter. */
+/**
+ * The started program and, for a start script, the program that it execs. A companion adds an entry only if it uses
+ * another interpreter.
+ */
 export function programsOf(
   launch: Pick<LaunchContract, 'program' | 'becomes' | 'companions' | 'jobs'>,
   further: readonly Pick<LaunchContract, 'program'>[] = [],
@@ -164,44 +170,44 @@ export function programsOf(
   const { program, becomes, companions = [], jobs = [] } = launch;
   const programs = becomes === undefined ? [program] : [program, becomes];
   for (const other of [...companions, ...jobs, ...further].flatMap((one) => programsOf(one))) {
-    // A sealed interpreter is always the main program's too.
+    // A sealed interpreter is always the main program's interpreter too.
     const path = hostPathOf(other);
     if (path !== null && !programs.some((known) => hostPathOf(known) === path)) programs.push(other);
   }
   return programs;
 }
 
-/** The same with the interpreters that only migrations use. */
+/** Like `programsOf`, plus the interpreters that only migrations use. */
 export const plannedPrograms = (plan: Partial<Pick<Plan, 'launch' | 'transition'>>): readonly LaunchProgram[] =>
   plan.launch === undefined ? [] : programsOf(plan.launch, migrationRuns(plan));
 
 const hostPathOf = (program: LaunchProgram): string | null =>
   program.kind === 'interpreter' && program.origin === 'host' ? program.path : null;
 
-/** An account or a group of this machine: its name, and the number that it had when the plan was made. */
+/** A user or group of this machine: its name, and its id at planning time. */
 export interface NamedUser {
   readonly name: string;
   readonly uid: number;
 }
 
-/** Only where the daemon is root. */
+/** Set only if the daemon runs as root. */
 export interface WorkloadIdentity {
-  /** The second takes turns with the first, so that a candidate never has its incumbent's user. */
+  /** The two users alternate, so a candidate never runs as its incumbent's user. */
   readonly users: readonly [NamedUser] | readonly [NamedUser, NamedUser];
   /** The primary group of both. */
   readonly group: NamedGroup;
 }
 
-/** How long the admitted process may be without a fresh, good word before it counts as failed. */
+/** How long the admitted process may go without a fresh, healthy presence before it counts as failed. */
 export interface ContinuityContract {
-  /** `null`: a process that hangs is an incident and is left alone. */
+  /** `null` means that a hung process opens an incident and is left running. */
   readonly failedAfterMs: number | null;
 }
 
 /**
- * How the program meets its lease. `embedded`: it speaks the workload protocol. `overlapping`: attended and without
- * state, incumbent and candidate run side by side. `gated`: attended with state; a launcher waits, and the program
- * itself runs once the lease is granted.
+ * How the program's start relates to its lease. `embedded`: it implements the workload protocol. `overlapping`: it is
+ * attended and stateless, so incumbent and candidate run side by side. `gated`: it is attended and stateful, so a
+ * launcher waits and runs the program only once the lease is granted.
  */
 export type StartKind = 'embedded' | 'overlapping' | 'gated';
 

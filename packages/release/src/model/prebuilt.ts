@@ -1,24 +1,24 @@
 import type { Digest } from '@idunn/kernel';
 
-/** A file that somebody else built, as a request names it: an executable, or an archive of a directory. */
+/** An externally built file, as a request identifies it: an executable, or an archive of a directory. */
 export interface BroughtArtifact {
-  /** That of the recipe's artifact. */
+  /** The id of the recipe's artifact. */
   readonly id: string;
-  /** Over the file as it is uploaded or downloaded. */
+  /** The digest of the file as it is uploaded or downloaded. */
   readonly sha256: Digest;
   /** `null`: it was uploaded. */
   readonly url: string | null;
 }
 
 export interface PrebuiltArtifact extends BroughtArtifact {
-  /** Who first asked for it with this commit. */
+  /** The actor that first requested this artifact for this commit. */
   readonly broughtBy: string;
 }
 
-/** A plan with this has no steps and no runners. Its commit gives the recipe, and nothing else. */
+/** A plan with this has no steps and no runners. Its commit supplies only the recipe. */
 export interface PrebuiltContract {
-  /** For each artifact, packed and unpacked. */
+  /** The size limit for each artifact, both packed and unpacked. */
   readonly maxBytes: number;
-  /** Those of the recipe's that were brought, in its order. A deployment needs them all. */
+  /** The recipe's artifacts that were supplied, in recipe order. A deployment needs all of them. */
   readonly artifacts: readonly PrebuiltArtifact[];
 }

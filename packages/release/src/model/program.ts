@@ -1,6 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 
-/** One word of argv or one environment value: literal text, a slot that Idunn fills, or both in a row. */
+/** One argument or environment value: literal text, a slot that Idunn fills, or a concatenation of both. */
 export type LaunchValue = LaunchPart | { readonly parts: readonly LaunchPart[] };
 
 export type LaunchPart =
@@ -16,9 +16,9 @@ interface AnyInterpreter {
   readonly digest: Digest;
   /** The packaged file that it runs. */
   readonly entry: { readonly artifact: string; readonly path: string };
-  /** Its own words, between it and the entry; absent: none. */
+  /** The interpreter's own arguments, if any, which come before the entry. */
   readonly args?: readonly LaunchValue[];
-  /** Stands in argv where the entry's path would: the name by which the interpreter finds it. */
+  /** The name by which the interpreter finds the entry. It replaces the entry's path in argv. */
   readonly module?: string;
 }
 
@@ -43,7 +43,7 @@ export function packagedOf(program: LaunchProgram): { readonly artifact: string;
   return typeof program.image === 'string' ? null : { artifact: program.image.artifact, path: '' };
 }
 
-/** The machine's own, which the binding admits by its absolute path. */
+/** An interpreter installed on the machine, which the binding allows by its absolute path. */
 export interface HostInterpreter extends AnyInterpreter {
   readonly origin: 'host';
   readonly path: string;

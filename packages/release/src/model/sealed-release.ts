@@ -17,7 +17,7 @@ export interface ArtifactFile {
 export interface SealedArtifact {
   readonly id: string;
   readonly kind: 'file' | 'directory';
-  /** Over the canonical list of files. */
+  /** The digest of the canonical file list. */
   readonly digest: Digest;
   readonly files: readonly ArtifactFile[];
 }
@@ -32,15 +32,18 @@ export interface SealedRelease {
   readonly build: Digest;
   readonly plan: Digest;
   readonly bindingDigest: Digest;
-  /** Of a static release: the digest of the plan's `site`. */
+  /** For a static release: the digest of the plan's `site`. */
   readonly launchDigest: Digest;
   readonly revision: string;
-  /** What exec runs: the packaged file or the interpreter. Of a static release: the artifact that is served. */
+  /**
+   * The digest of what exec runs: the packaged file or the interpreter. For a static release: the artifact that is
+   * served.
+   */
   readonly executableDigest: Digest;
   /** The packaged entry of an interpreted program. */
   readonly entry: { readonly artifact: string; readonly path: string; readonly digest: Digest } | null;
   readonly artifacts: readonly SealedArtifact[];
-  /** Digest of the signed in-toto statement kept beside the release. */
+  /** The digest of the signed in-toto statement stored next to the release. */
   readonly provenance: Digest;
   readonly sealedBy: string;
 }

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { SiteContract } from '@idunn/schemas/plan-types';
 import type { Plan } from './plan.ts';
 
-/** What only a target with a process has. */
+/** The plan fields that only a target with a process has. */
 type OfProcess =
   | 'launch'
   | 'health'

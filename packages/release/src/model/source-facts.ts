@@ -15,35 +15,38 @@ export interface SourceFacts {
   readonly recipeBlob: string;
   /** SHA-256 over the recipe's exact bytes. */
   readonly recipeDigest: Digest;
-  /** Every submodule of the tree, those inside others included, a submodule before those inside it. */
+  /** Every submodule of the tree, including nested ones. Each comes before those nested in it. */
   readonly gitlinks: readonly Gitlink[];
-  /** `keep`: the binding admits that large files are staged as their pointers. */
+  /** `keep`: the binding allows large files to be staged as their LFS pointers. */
   readonly lfsPointers: 'refuse' | 'keep';
-  /** Links that lead outside the tree are left out of the stage. Absent: they are refused. */
+  /** Links that point outside the tree are omitted from the stage. If unset, they are refused. */
   readonly outsideLinks?: 'omit';
-  /** What the commit was selected by; `null` unless `selection` is `signed-authorization`. */
+  /** The authorization that selected the commit. `null` unless `selection` is `signed-authorization`. */
   readonly authorization: FrozenAuthorization | null;
   /** The binding's minimum revision, proven to be the commit itself or an ancestor of it. */
   readonly minimumRevision: string;
-  /** Where the deploy keys and tokens came from that its origins were read with. Absent: none. */
+  /** The sources of the deploy keys and tokens used to read the origins, if any. */
   readonly credentials?: readonly SecretGrant[];
 }
 
 export type ObjectFormat = 'sha1' | 'sha256';
 
-/** A release authorization as a plan keeps it: whole, so that it can be verified for as long as the plan is kept. */
+/** A release authorization as stored in a plan. It is complete, so it can be verified as long as the plan is kept. */
 export interface FrozenAuthorization {
-  /** Over the exact signed bytes. */
+  /** The digest of the exact signed bytes. */
   readonly digest: Digest;
   readonly keyId: string;
-  /** The authorizer's raw Ed25519 public key in base64, as the binding named it then. */
+  /** The authorizer's raw Ed25519 public key in base64, as the binding listed it at the time. */
   readonly publicKey: string;
   readonly sequence: number;
-  /** The one build that sealing may come to; `null`: whichever comes out. */
+  /** The only build that sealing may produce. `null` allows any build. */
   readonly build: Digest | null;
   /** ISO 8601, UTC. */
   readonly notAfter: string;
   readonly envelope: Envelope;
-  /** The fleet that it was given for, where the plan came from another machine of a region. Absent: the plan's. */
+  /**
+   * The fleet that the authorization was issued for, if the plan came from another machine of a region. Defaults to the
+   * plan's fleet.
+   */
   readonly fleet?: string;
 }

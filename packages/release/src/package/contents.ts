@@ -13,7 +13,7 @@ export interface PackageContents {
   readonly artifacts: readonly SealedArtifact[];
 }
 
-/** Holds the documents against each other, and the file list against the limits. It looks at no signature. */
+/** Checks the documents against each other, and the file list against the limits. It verifies no signature. */
 export function contentsOf(held: PackageDocuments): Outcome<PackageContents> {
   const altered = (why: string) => packageAltered(`The package ${held.digest} contradicts itself: ${why}.`);
   const statement = statementOf(jsonOf(held.statement));
@@ -42,7 +42,10 @@ export function excessOfFiles(artifacts: readonly SealedArtifact[]): Outcome<nev
 
 const isName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.byteLength(name) <= 255;
 
-/** The first path that is no plain name, comes twice, lies beneath a file or link, or links to the outside. */
+/**
+ * Returns the first path that has an invalid name, is duplicated, is under a file or link, or links outside the
+ * artifact.
+ */
 export function unsafePathOf({ kind, files }: SealedArtifact): string | null {
   if (kind === 'file') return files.length === 1 && files[0]?.path === '' && files[0].link === undefined ? null : '';
   const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link] as const])));

@@ -5,20 +5,20 @@ import { z } from 'zod';
 import { absentAsNull } from '../adapters/files.ts';
 import { jsonOf, ociDescriptor, type PackageLayout, packageAltered, readLayout } from './manifest.ts';
 
-/** Written after the documents that it names, so a package is held once this file is there. */
+/** Written after the documents that it lists, so a package counts as stored once this file exists. */
 export const HELD = 'held.json';
 
-/** A referrer is kept as its one layer, whose `mediaType` here is the referrer's `artifactType`. */
+/** A referrer is stored as its single layer, whose `mediaType` here is the referrer's `artifactType`. */
 export const heldRecord = z.object({
   schema: z.literal('idunn.held-package/v1'),
   repository: z.string(),
   referrers: z.array(ociDescriptor),
 });
 
-/** The documents of a package on this machine. Each has its digest; nothing that they say is believed yet. */
+/** The documents of a package on this machine. Each matches its digest, but their content is not trusted yet. */
 export interface PackageDocuments {
   readonly digest: Digest;
-  /** Where it was last pulled from, or what it was packed for. */
+  /** The repository that the package was last pulled from, or packed for. */
   readonly repository: string;
   readonly manifest: Uint8Array;
   readonly layout: PackageLayout;
@@ -31,16 +31,19 @@ export interface PackageDocuments {
   readonly referrers: readonly { readonly artifactType: string; readonly bytes: Uint8Array }[];
 }
 
-/** Beside the releases, because a release needs its package's documents for as long as it may start. */
+/** Stored with the releases, because a release needs its package's documents as long as it may be started. */
 export const packagesDirectory = (releases: string): string => join(releases, 'packages');
 
-/** A package's directory in `packagesDirectory`, or a blob's file in that. */
+/** The path of a package's directory in `packagesDirectory`, or of a blob's file in a package's directory. */
 export function placeOf(directory: string, digest: Digest): string {
   if (!isDigest(digest)) throw new TypeError('not a digest');
   return join(directory, digest.slice('sha256:'.length));
 }
 
-/** `releases` is the fleet's release directory. `null`: the package is not here. It asks no registry. */
+/**
+ * Reads a stored package without contacting a registry. Returns `null` if it is not here. `releases` is the fleet's
+ * release directory.
+ */
 export async function heldPackage(releases: string, digest: Digest): Promise<Outcome<PackageDocuments | null>> {
   const place = placeOf(packagesDirectory(releases), digest);
   const text = await readFile(join(place, HELD)).catch(absentAsNull);

@@ -12,10 +12,10 @@ import type { SealedArtifact } from '../model/sealed-release.ts';
 import { contentOf } from '../prebuilt/decompress.ts';
 import { packageAltered } from './manifest.ts';
 
-/** What tar adds to one file at most: two headers, a long name, a link's target and padding. */
+/** The most that tar adds to one file: two headers, a long name, a link's target and padding. */
 const ENTRY_BYTES = 12_288;
 
-/** Writes `root/ID` as tar+zstd, in the order of its file list and without times or owners: always the same bytes. */
+/** Writes `root/ID` as tar+zstd, in file list order and without times or owners, so the bytes are reproducible. */
 export async function packLayer(root: string, of: SealedArtifact, to: string, signal: AbortSignal): Promise<void> {
   const tar = pack();
   const fill = async (): Promise<void> => {
@@ -36,8 +36,8 @@ export async function packLayer(root: string, of: SealedArtifact, to: string, si
 }
 
 /**
- * Makes `root/ID`. Every name, size and link comes from the file list, which `contentsOf` has checked, and the archive
- * must say the same in the same order. The bytes are digested when they are sealed.
+ * Unpacks a layer to `root/ID`. Every name, size and link comes from the file list, which `contentsOf` has checked. The
+ * archive must match that list in the same order. The bytes are digested later, at sealing.
  */
 export async function unpackLayer(
   file: string,

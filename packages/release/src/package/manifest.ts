@@ -12,14 +12,17 @@ export const LAYER_TYPES = {
 } as const;
 export const TENANT_ANNOTATION = 'idunn.tenant';
 
-/** GitLab's registry takes only the media types of its list. These are on it, and the annotation holds the real one. */
+/**
+ * GitLab's registry accepts only the media types on its allowlist. These are on it, and the annotation holds the real
+ * type.
+ */
 export const TYPE_ANNOTATION = 'idunn.type';
 export const PLAIN_CONFIG = 'application/vnd.unknown.config.v1+json';
 export const PLAIN_LAYER = 'application/octet-stream';
 
 const MEBIBYTE = 1_048_576;
 export const PACKAGE_LIMITS = {
-  /** Of all layers together, and again of all files when they are unpacked. */
+  /** The limit for all layers together, and also for all unpacked files together. */
   bytes: 4_096 * MEBIBYTE,
   layers: 64,
   files: 100_000,
@@ -53,7 +56,7 @@ export const withRealType = ({ mediaType, digest, size, annotations }: BlobDescr
   size,
 });
 
-/** Of an OCI image manifest 1.1, what Idunn reads. */
+/** The parts of an OCI image manifest 1.1 that Idunn reads. */
 export const ociManifest = z.object({
   schemaVersion: z.literal(2),
   artifactType: z.string().max(255).optional(),
@@ -63,7 +66,7 @@ export const ociManifest = z.object({
   annotations: annotated,
 });
 
-/** The blobs of a package, by what each is for. */
+/** The blobs of a package, by purpose. */
 export interface PackageLayout {
   readonly statement: OciDescriptor;
   readonly files: OciDescriptor;
@@ -82,7 +85,7 @@ export const descriptorOf = (mediaType: string, bytes: Uint8Array): OciDescripto
 
 export const documentsOf = (of: PackageLayout): OciDescriptor[] => [of.statement, of.files, of.provenance, of.recipe];
 
-/** It holds no time, so the same layers give the same digest. */
+/** The manifest contains no timestamp, so the same layers give the same digest. */
 export function packageManifest(layout: PackageLayout, commit: string, hasPlainTypes = false): Buffer {
   const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts].map((blob, at) =>
     hasPlainTypes ? withPlainType(blob, at === 0 ? PLAIN_CONFIG : PLAIN_LAYER) : blob,

@@ -14,7 +14,7 @@ import type { BlobStore } from './store.ts';
 
 export interface PackOrder {
   readonly plan: AnyPlan;
-  /** It was compared with the files in `root`, its directory. */
+  /** The release must already be verified against the files in `root`, its directory. */
   readonly release: SealedRelease;
   readonly root: string;
   readonly recipe: Uint8Array;
@@ -24,7 +24,7 @@ export interface PackOrder {
   readonly hasPlainTypes?: boolean;
 }
 
-/** Makes the package of a release in the store. The same release, key and tenant give the same digest. */
+/** Packs a release into the store. The same release, key and tenant give the same digest. */
 export async function packRelease(
   store: BlobStore,
   { plan, release, root, recipe, key, repository, tenant, hasPlainTypes }: PackOrder,
@@ -32,7 +32,7 @@ export async function packRelease(
 ): Promise<Outcome<Digest>> {
   const excess = excessOfFiles(release.artifacts);
   if (excess !== null) return excess;
-  // Most fleets never need tar in the daemon's memory.
+  // Loaded lazily, because most fleets never need tar in the daemon's memory.
   const { packLayer } = await import('./layers.ts');
   const provenance = await readFile(join(root, PROVENANCE));
   const content = buildContent(plan, release.artifacts);
@@ -63,7 +63,7 @@ export async function packRelease(
       const place = await store.open(digestBytes(manifest));
       for (const { file, digest } of artifacts) await store.move(file, place, digest);
       for (const bytes of [statement, files, provenance, recipe, manifest]) await store.put(place, bytes);
-      // This fleet may run the package too, and then holds its signatures.
+      // This fleet may also run the package. In that case, keep the signatures that are already stored.
       if ((await stat(join(place, HELD)).catch(absentAsNull)) === null) await store.hold(place, repository, []);
       return ok(digestBytes(manifest));
     } finally {

@@ -22,7 +22,7 @@ export interface PackageSourceOptions {
   readonly stages: string;
   readonly clock: Clock;
   readonly open: OpenRegistry;
-  /** Trust's verdict by today's policy of the binding. */
+  /** Returns the trust verdict under the binding's current policy. */
   readonly judge: (bound: BindingDocument, held: PackageDocuments) => Promise<Outcome<unknown>>;
 }
 
@@ -33,7 +33,7 @@ type PackagePlan = AnyPlan & { readonly package: PackageContract };
 
 export const isPackagePlan = (plan: AnyPlan): plan is PackagePlan => plan.package !== undefined;
 
-/** Takes the place of Git and of the steps for a binding that names a package. */
+/** Replaces Git and the build steps for a binding that names a package. */
 export function createPackageSource({ releases, stages, clock, open, judge }: PackageSourceOptions) {
   const store = createBlobStore(releases, clock);
 
@@ -60,8 +60,9 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
   }
 
   /**
-   * A digest that is here and passes needs no registry. One that does not pass may have been signed since. One that a
-   * caller chose must be the repository's: the machine also holds the packages of other targets (I11).
+   * A stored digest that passes the trust check needs no registry. One that fails is pulled again, because it may have
+   * been signed since. A digest that a caller chose must belong to the repository, because the machine also stores
+   * other targets' packages (I11).
    */
   async function trusted(
     bound: BindingDocument | null,
@@ -89,7 +90,10 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     layers,
     open,
 
-    /** `wanted` is the binding's own tag, the commit that this must hold, or under a tag any digest. */
+    /**
+     * `wanted` is the binding's own tag, or the commit that the tag must contain. If the binding has a tag, it may also
+     * be any digest.
+     */
     async resolve(
       bound: BindingDocument,
       wanted: string | undefined,
@@ -136,7 +140,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       return ok({ facts, recipe: Buffer.from(held.recipe).toString('base64'), fetchMs, package: contract });
     },
 
-    /** Whether the plan, with this machine's binding, has the artifacts that the builder's had. */
+    /** Checks that the plan, made with this machine's binding, has the same artifacts as the builder's plan. */
     async fits({ target, artifacts, package: { digest } }: PackagePlan): Promise<Outcome<void>> {
       const opened = await read(digest);
       if (!opened.ok) return opened;
@@ -147,7 +151,10 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       );
     },
 
-    /** Brings the layers of the frozen digest here. Answers how long that took. No binding: it is not judged here. */
+    /**
+     * Downloads the layers of the plan's frozen digest, and returns how long that took. Without a binding, trust is not
+     * checked here.
+     */
     async fetch(plan: PackagePlan, bound: BindingDocument | null, signal: AbortSignal, progress: ReleaseProgress) {
       const { repository, digest } = plan.package;
       const askedMs = clock.monotonicMs();
@@ -163,7 +170,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       return fetched.ok ? ok(clock.monotonicMs() - askedMs) : fetched;
     },
 
-    /** Unpacks what `fetch` brought into an empty stage. Answers the digest of the builder's provenance. */
+    /** Unpacks the layers from `fetch` into an empty stage. Returns the digest of the builder's provenance. */
     async place(plan: PackagePlan, stage: StageId, signal: AbortSignal): Promise<Outcome<Digest>> {
       const opened = await read(plan.package.digest);
       if (!opened.ok) return opened;

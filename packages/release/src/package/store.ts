@@ -8,13 +8,16 @@ import { HELD, packagesDirectory, placeOf } from './held.ts';
 import type { OciDescriptor } from './manifest.ts';
 
 const HOUR_MS = 3_600_000;
-/** How long after its last use a package stays without a release: one that was only pulled waits for its deployment. */
+/**
+ * How long a package without a release is kept after its last use. One that was only pulled is kept longer, for its
+ * deployment.
+ */
 const KEEP_MS = { used: HOUR_MS, waiting: 24 * HOUR_MS };
-/** An empty file of this name, followed by that of a release's directory. */
+/** The prefix of an empty marker file. The name of a release's directory follows it. */
 const USED_BY = 'used-by-';
-/** The same for a release on another machine, whose end this one is told. */
+/** The marker for a release on a remote machine. This machine is notified when that release is removed. */
 const USED_ELSEWHERE = 'used-elsewhere-';
-/** What a transfer keeps beside its blob. It may take longer than an hour. */
+/** Files that a transfer keeps next to its blob. A transfer may take longer than an hour. */
 const UNFINISHED = /\.(?:part$|upload-)/;
 
 export type BlobStore = ReturnType<typeof createBlobStore>;
@@ -29,7 +32,7 @@ export function createBlobStore(releases: string, clock: Clock) {
   return {
     inTurn,
 
-    /** Makes a package's directory, or a draft's, and counts as its use. */
+    /** Creates the directory of a package or a draft, and marks it as used. */
     async open(name: Digest | { readonly draft: string }): Promise<string> {
       const place = typeof name === 'string' ? placeOf(directory, name) : join(directory, name.draft);
       await mkdir(place, { recursive: true, mode: 0o700 });
@@ -44,7 +47,10 @@ export function createBlobStore(releases: string, clock: Clock) {
     hold: (place: string, repository: string, referrers: readonly OciDescriptor[]): Promise<void> =>
       write(join(place, HELD), canonicalJson({ schema: 'idunn.held-package/v1', repository, referrers })),
 
-    /** Whether the blob is here with its digest. One that another package has is linked, so it is not fetched again. */
+    /**
+     * Whether the blob is stored and matches its digest. If another package has the blob, it is hard-linked instead of
+     * fetched again.
+     */
     async has(place: string, { digest }: OciDescriptor): Promise<boolean> {
       const file = placeOf(place, digest);
       const isIntact = async (): Promise<boolean> => (await digestFile(file).catch(absentAsNull)) === digest;
@@ -58,11 +64,11 @@ export function createBlobStore(releases: string, clock: Clock) {
       return false;
     },
 
-    /** The package stays for as long as this release does. */
+    /** Keeps the package as long as this release exists. */
     usedBy: (digest: Digest, release: Digest | 'push'): Promise<void> =>
       writeFile(join(placeOf(directory, digest), USED_BY + release.replace('sha256:', '')), ''),
 
-    /** The daemon judges a package for as long as another machine keeps a release of it. */
+    /** The daemon keeps checking a package's trust as long as a remote machine keeps a release of it. */
     usedElsewhere: (digest: Digest, release: Digest): Promise<void> =>
       writeFile(join(placeOf(directory, digest), USED_ELSEWHERE + release.replace('sha256:', '')), ''),
 
@@ -71,7 +77,7 @@ export function createBlobStore(releases: string, clock: Clock) {
       for (const name of await names(directory)) await rm(join(directory, name, mark), { force: true });
     },
 
-    /** A package that was lost and is pulled again stays with the releases of its build, as it did before. */
+    /** Ties a package that was lost and pulled again to the releases of its build, as before. */
     async usedByReleasesOf(digest: Digest, build: Digest): Promise<void> {
       for (const name of (await names(releases)).filter((one) => isDigest(`sha256:${one}`))) {
         const record = await readFile(join(releases, name, RECORD), 'utf8').catch(() => '');

@@ -19,7 +19,7 @@ import {
 } from './manifest.ts';
 import type { BlobStore } from './store.ts';
 
-/** `movedBytes` have crossed the network since the last call; the rest of `doneBytes` was there before. */
+/** `movedBytes` were transferred over the network since the last call. The rest of `doneBytes` was already there. */
 export type TransferProgress = (now: { doneBytes: number; totalBytes: number; movedBytes: number }) => void;
 
 export interface TransferDeps {
@@ -28,7 +28,7 @@ export interface TransferDeps {
   readonly progress: TransferProgress;
 }
 
-/** One blob after the other. What the other side has already is not sent. */
+/** Transfers blobs one at a time, and skips those that the other side already has. */
 export async function moveBlobs(
   { store, registry, progress }: TransferDeps,
   way: 'download' | 'upload',
@@ -50,7 +50,7 @@ export async function moveBlobs(
   return ok(undefined);
 }
 
-/** Fetches all but the artifacts, and the referrers of the moment. Answers the package's digest. */
+/** Fetches everything except the artifacts, including the current referrers. Returns the package's digest. */
 export async function pullDocuments(
   deps: TransferDeps,
   { repository, reference }: { readonly repository: string; readonly reference: string },
@@ -69,7 +69,7 @@ export async function pullDocuments(
   if (!fetched.ok) return fetched;
   return store.inTurn(place, async () => {
     await store.put(place, manifest.value);
-    // A signature that the registry loses must not make a running build lapse.
+    // Keep the earlier referrers. If the registry loses a signature, a running build must not lose its trust.
     const before = (await heldBefore(digest)).map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
     const all = [...before, ...listed.value];
     const referrers = [...new Map(all.map((one) => [one.mediaType + one.digest, one])).values()];
@@ -79,7 +79,10 @@ export async function pullDocuments(
   });
 }
 
-/** The document of each referrer that is one document within the limit. What else others attach is left alone. */
+/**
+ * Returns the document of each referrer that has exactly one document within the size limit. Other attachments are
+ * ignored.
+ */
 async function referrersOf(registry: RegistryPort, subject: Digest): Promise<Outcome<OciDescriptor[]>> {
   const listed = await registry.referrers(subject);
   if (!listed.ok) return listed;
@@ -101,7 +104,7 @@ async function referrersOf(registry: RegistryPort, subject: Digest): Promise<Out
 const EMPTY = Buffer.from('{}');
 const EMPTY_CONFIG = descriptorOf('application/vnd.oci.empty.v1+json', EMPTY);
 
-/** Other tools find a referrer by its `artifactType`, so it is left out only for a registry that refuses the type. */
+/** Other tools find a referrer by its `artifactType`, so that is omitted only if the registry rejects the type. */
 async function putReferrer(
   registry: RegistryPort,
   subject: OciDescriptor,
@@ -116,7 +119,7 @@ async function putReferrer(
   return put({ config: { ...EMPTY_CONFIG, mediaType: PLAIN_CONFIG }, layers: [withPlainType(layer, PLAIN_LAYER)] });
 }
 
-/** The tag is set last, so whoever resolves it finds the signatures too. */
+/** The tag is set last, so any client that resolves it also finds the signatures. */
 export async function pushPackage(
   deps: TransferDeps,
   { digest, manifest, layout }: PackageDocuments,

@@ -15,7 +15,7 @@ import { programsAsked, type Recipe } from '../recipe/schema.ts';
 import { INTERPRETER_ARTIFACT } from './launch.ts';
 
 /**
- * Everything that the recipe asks for, held against what the binding grants (I11). Each fault shows the recipe's line
+ * Checks everything that the recipe requests against what the binding grants (I11). Each fault shows the recipe's line
  * and the nearest line of the binding.
  */
 export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
@@ -152,7 +152,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
   });
 }
 
-/** An interpreter that is a pinned input is the recipe's to pin, under the name that the binding admits. */
+/** If the interpreter is a pinned input, the recipe must pin it under the id that the binding allows. */
 function checkSealedInterpreter(recipe: Recipe, binding: Binding, not: Not): void {
   const name = recipe.service?.interpreter;
   const admitted = name === undefined ? undefined : own(binding.interpreter, name);
@@ -167,7 +167,7 @@ function checkSealedInterpreter(recipe: Recipe, binding: Binding, not: Not): voi
   not(['artifact', clash, 'id'], grant, message, 'duplicate-name');
 }
 
-/** A script finds what it turns into on the machine, so that is the machine's own interpreter. */
+/** A start script looks up the program that it execs on the machine, so that must be a host interpreter. */
 function checkBecomes(recipe: Recipe, binding: Binding, not: Not): void {
   for (const { at, becomes } of programsAsked(recipe)) {
     const name = becomes?.interpreter;
@@ -177,7 +177,10 @@ function checkBecomes(recipe: Recipe, binding: Binding, not: Not): void {
   }
 }
 
-/** State, endpoint and route are asked for and granted together: to drop one silently would lose writes or traffic. */
+/**
+ * State, endpoint and route must each be both requested and granted, or neither. Silently dropping one would lose
+ * writes or traffic.
+ */
 function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, faults: ConfigFault[]): void {
   const { recipe } = asked;
   const { binding } = bound;
@@ -205,7 +208,7 @@ function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, fa
   }
 }
 
-/** The route carries what the service speaks: a stream has no requests that could be held or observed as such. */
+/** The route's protocol must match the service's. A stream has no requests that could be held or observed. */
 function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument, not: Not): void {
   const asked = recipe.service?.protocol;
   if (recipe.service?.routed !== true || asked === undefined || binding.route === undefined) return;

@@ -4,7 +4,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { HostFacts } from './host-facts.ts';
 
-/** What the recipe needs at least, held against the machine as it is now. Nothing is reserved. */
+/** Checks the recipe's minimum capacity against the machine's current resources. Nothing is reserved. */
 export function checkCapacity(
   { recipe: { capacity }, document }: RecipeDocument,
   bound: BindingDocument,
@@ -12,7 +12,7 @@ export function checkCapacity(
 ): readonly ConfigFault[] {
   const short = (measure: 'cpu_millis' | 'disk_bytes', has: number | undefined, instead: string): ConfigFault[] => {
     const least = capacity[measure];
-    // I10: what could not be measured is not enough.
+    // I10: a resource that could not be measured counts as insufficient.
     if (least === undefined || least <= (has ?? 0)) return [];
     const message = `capacity.${measure}: the recipe needs ${least}, ${instead}`;
     return [faultAt(document, ['capacity', measure], 'capacity-short', message, bound.document.place(['node']))];

@@ -6,7 +6,10 @@ import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
 import type { HostFacts } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
 
-/** I1, I11: no step is shown what the authority keeps or any target's state, and no workload may write it. */
+/**
+ * I1, I11: no step may see the authority's data or any target's state, and no workload may write to them through a
+ * mount.
+ */
 export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   const kept = [
     ...ownDirectories(fleet).map(
@@ -29,7 +32,7 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
   };
   return [
     ...Object.entries(binding.runner).flatMap(([name, { mount }]) =>
-      // A mount may hold one of them: the runner covers it there.
+      // A runner's mount may contain one of these directories, because the runner masks it.
       mount.flatMap(({ source }, at) =>
         check(['runner', name, 'mount', at, 'source'], source, (how) => how !== 'holds'),
       ),
@@ -40,7 +43,7 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
   ];
 }
 
-/** I11: a block device would show a step or a container every file on it. */
+/** I11: a block device would expose every file on it to a step or a container. */
 export function checkDevices(
   { binding: { runner, workload }, document }: BindingDocument,
   host: HostFacts,

@@ -4,7 +4,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { addressName, type HostFacts } from './host-facts.ts';
 
-/** Where the router could never listen, said before anything is fetched or built. */
+/** Reports addresses where the router could never listen, before anything is fetched or built. */
 export function checkPorts(
   { binding: { route }, document }: BindingDocument,
   { barred = {} }: HostFacts,
@@ -17,13 +17,16 @@ export function checkPorts(
   });
 }
 
-/** The same machine once the programs that hold its ports have ended. */
+/** The host facts as they will be after the programs that hold the ports have exited. */
 export const withPortsFreed = (host: HostFacts): HostFacts => ({
   ...host,
   barred: Object.fromEntries(Object.entries(host.barred ?? {}).filter(([, bar]) => bar?.kind !== 'taken')),
 });
 
-/** I1: where one build ends before the next may run, the end of every process of it must be provable. */
+/**
+ * I1: if one build must stop before the next may run, Idunn must be able to prove that all of its processes have
+ * exited.
+ */
 export function checkEnd(
   { document }: BindingDocument,
   { launch, rollout, state }: Pick<Plan, 'launch' | 'rollout' | 'state'>,

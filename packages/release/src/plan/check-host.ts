@@ -16,7 +16,7 @@ import { checkBindingForAgent } from './other-machine.ts';
 import { checkPathShapes } from './path-shapes.ts';
 import { checkRegion } from './region.ts';
 
-/** Everything about a binding that the machine itself can contradict; none of it needs the source (F1). */
+/** Checks a binding against the machine. None of these checks needs the source (F1). */
 export function checkHost(
   whole: Fleet,
   bound: BindingDocument,
@@ -24,7 +24,7 @@ export function checkHost(
   host: HostFacts,
 ): readonly ConfigFault[] {
   const fleet = fleetOn(whole, bound.binding.node);
-  // The machine's answers about a path of the other system mean nothing.
+  // The machine's facts about a path for another operating system are meaningless.
   const misshapen = checkPathShapes(bound, host);
   if (misshapen.length > 0) return [...checkNode(bound, machine), ...misshapen];
   // What every agent refuses was checked before the machine was asked. Only its answer shows the platform.
@@ -123,7 +123,7 @@ export function checkSigner({ binding, document }: BindingDocument, { signer }: 
   return [faultAt(document, ['signer', 'public_key'], 'invalid-value', message)];
 }
 
-/** F20, I1: two targets never share state, whatever names their roots are reached by. */
+/** F20, I1: two targets never share state, even through different paths to the same directory. */
 export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   if (binding.state === undefined) return [];
   const { root } = binding.state;
@@ -154,7 +154,8 @@ export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocum
     );
   }
   for (const [name, path] of ownDirectories(fleet)) {
-    // A state root may lie in the fleet directory, beside the files of it, but never in what the authority keeps there.
+    // A state root may be inside the fleet directory, next to its files, but never inside the authority's own
+    // directories there.
     const found = overlap(own.value, host.directories[path]);
     if (found === null || (name === 'fleet' && found === 'is inside')) continue;
     const message = `state.root ${root} ${found} Idunn's own ${name} directory ${path}`;

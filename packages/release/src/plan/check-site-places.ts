@@ -15,7 +15,7 @@ function lineageOf(place: OwnPlace, { directories }: HostFacts): Evidence<Lineag
   return seen([`${found.value[0]}/${posix.basename(place.path)}`, ...found.value]);
 }
 
-/** Idunn deletes in a release root and renames over a link, so nothing else may be kept in either. */
+/** Idunn deletes inside a release root and renames over the link, so nothing else may be stored in either. */
 export function checkSitePlaces(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   return pairsOf(fleet, binding).flatMap(({ place, against }): ConfigFault[] => {
     const isSite = place.kind !== 'other';

@@ -7,8 +7,8 @@ import type { HostFacts } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
 
 /**
- * A steward proves itself by owning its store, and owns the whole directory: it is no one else's, lies in none of the
- * authority's, and no workload writes there.
+ * A steward authenticates by owning its store, and owns the whole directory. That directory must not be shared, must
+ * not overlap the authority's directories, and must not be written by a workload.
  */
 export function checkSteward(
   fleet: Fleet,
@@ -36,7 +36,7 @@ export function checkSteward(
   });
 }
 
-/** Every directory that a steward's may not touch, with what it is. */
+/** Every directory that a steward's directory must not overlap, with a description. */
 function others(fleet: Fleet, target: string): readonly (readonly [string, string])[] {
   const own = Object.entries(fleet.directories).map(([name, path]) => [`Idunn’s ${name} directory`, path] as const);
   const bound = [...fleet.bindings.values()].flatMap(({ binding }) => [

@@ -6,7 +6,7 @@ import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
 
-/** What the binding does not admit of a request. It is asked before anything is fetched (F1). */
+/** Returns a refusal if the binding does not allow the supplied artifacts. Called before anything is fetched (F1). */
 export function whyNotAdmitted(
   { target, prebuilt }: Binding,
   brought: readonly { readonly url: string | null }[],
@@ -22,8 +22,8 @@ const waysOf = ({ upload, urls }: PrebuiltTable): string =>
   [...(upload ? ['uploads'] : []), ...urls.map((url) => `URLs below ${url}`)].join(', ');
 
 /**
- * A compiled plan under what its requester chose. What was not chosen anew is taken from the plan that served last, so
- * that a plain `up` afterwards changes nothing, and changed settings need no second upload.
+ * Applies the requester's choices to a compiled plan. Omitted choices come from the plan that served last, so a later
+ * plain `up` changes nothing, and changed settings need no second upload.
  */
 export function withChoices<P extends AnyPlan>(
   plan: P,
@@ -51,7 +51,7 @@ export function withChoices<P extends AnyPlan>(
   return ok({ ...plan, prebuilt: { ...plan.prebuilt, artifacts } });
 }
 
-/** What an earlier plan was brought, if it is of the same commit, recipe and authorized build as this one. */
+/** The prebuilt artifacts of an earlier plan, if it has the same commit, recipe and authorized build as this one. */
 function prebuiltIn(earlier: AnyPlan | null, plan: AnyPlan): readonly PrebuiltArtifact[] {
   const subjectOf = ({ source }: AnyPlan): string =>
     `${source.commit} ${source.recipeDigest} ${source.authorization?.build ?? ''}`;
@@ -75,6 +75,9 @@ export function whyIncomplete(plan: AnyPlan): Refusal | null {
   return refusal('prebuilt-missing', reason, { remedy });
 }
 
-/** Nothing was brought, and the authorization names a build: another fleet's export of it may be here. */
+/**
+ * True if no artifact was supplied and the authorization names a build. Another fleet's export of that build may be
+ * here.
+ */
 export const awaitsCarriedBuild = ({ source, prebuilt }: AnyPlan): boolean =>
   prebuilt?.artifacts.length === 0 && (source.authorization?.build ?? null) !== null;

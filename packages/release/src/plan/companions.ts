@@ -5,7 +5,7 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { headerOf, programsAsked } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 
-/** I1: only a control group shows that a companion or job has ended with the rest of its activation. */
+/** I1: only a control group can prove that a companion or job exited with the rest of its activation. */
 export function checkCompanions(
   { recipe, document }: RecipeDocument,
   bound: BindingDocument,

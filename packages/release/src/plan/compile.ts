@@ -54,22 +54,22 @@ export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly package?: PackageContract | undefined;
 }
 
-/** The plan of a service; a static release is refused. */
+/** Compiles the plan of a service. A static release is refused. */
 export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const compiled = compileAnyPlan(inputs);
   return compiled.ok ? servicePlan(compiled.value) : compiled;
 }
 
-/** For whatever needs a process or its state. */
+/** Narrows a plan to a service, for operations that need a process or its state. */
 export const servicePlan = (plan: AnyPlan): Outcome<Plan> =>
   isStaticPlan(plan)
     ? refused(refusal('not-a-service', `${plan.target} is a static release: it has no process and no state.`))
     : ok(plan);
 
-/** Recipe, binding and facts, compiled and frozen; refused with every fault of both files at once. */
+/** Compiles recipe, binding and facts into a frozen plan. A refusal lists all faults of both files. */
 export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const { fleet, machine, binding: bound, facts } = inputs;
-  // A manager makes the control groups, whether or not the daemon could.
+  // A manager creates the control groups, even if the daemon could not.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
   const isBuiltHere = bound.binding.prebuilt === undefined && inputs.package === undefined;
   const asked = isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
@@ -131,7 +131,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
 
-/** What the plan of a service and that of a static release both have. */
+/** The fields that service plans and static release plans share. */
 function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...more }: PlanInputs, recipe: Recipe) {
   const { binding } = bound;
   const { prebuilt } = binding;
@@ -161,7 +161,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
   };
 }
 
-/** What only the steps need is not asked of a binding under which none runs. */
+/** Drops the requirements that only the steps have, for a binding under which no step runs. */
 function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
   const { recipe } = asked;
   const sealed = sealedInterpreter(recipe, binding).map(({ path }) => path);
@@ -169,7 +169,10 @@ function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
   return { ...asked, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
 }
 
-/** The program is given none of it: a name has its value in one file, and is asked for in the other. */
+/**
+ * Lists what the binding grants but the recipe does not request. The program gets none of it, because a name needs both
+ * a value in the binding and a request in the recipe.
+ */
 function unaskedIn(
   { service, process: companions = [] }: Recipe,
   { environment, secret, process = {} }: Binding,
@@ -230,7 +233,7 @@ function compileState(
     stores: asked.store.map(({ id, kind, path }) => ({ id, kind, path })),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: kept ? 'rows' : 'file',
-    // A companion compares no row, even beside a program that does.
+    // A companion does not check the lease row, even if the main program does.
     fence:
       kept && process.length === 0 && asked.store.every(({ kind }) => kind === 'sqlite')
         ? 'epoch-raised'

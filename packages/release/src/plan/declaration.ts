@@ -13,7 +13,7 @@ import type { Recipe } from '../recipe/schema.ts';
 export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
   binding.external_capability.find(({ name }) => name === capability);
 
-/** A dependency holds its provider to a schema, and a conflict keeps a target down. So both need a grant (I11). */
+/** A dependency ties its provider to a schema, and a conflict keeps a target down, so both need a grant (I11). */
 export function checkRelations({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
   const { binding } = bound;
   const faults: ConfigFault[] = [];
@@ -61,7 +61,10 @@ export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean 
 
 const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
 
-/** The targets whose bindings let them provide a capability. A service of a region may be on another machine. */
+/**
+ * The targets whose bindings let them provide a capability. Region services are excluded, because they may be on
+ * another machine.
+ */
 function offering({ bindings }: Fleet, capability: string): readonly string[] {
   const known = offerings.get(bindings);
   if (known !== undefined) return known.get(capability) ?? [];
@@ -75,12 +78,12 @@ function offering({ bindings }: Fleet, capability: string): readonly string[] {
   return index.get(capability) ?? [];
 }
 
-/** Where a program of the target's own machine reaches it. */
+/** The address at which a program on the target's own machine reaches the target. */
 export const addressOfBinding = ({ route, node, endpoint }: Binding): Declaration['address'] =>
   reachedAt(route) ??
   fixedAt(node, endpoint && { host: endpoint.host, fromPort: endpoint.from_port, toPort: endpoint.to_port });
 
-/** What the binding takes from outside the fleet is left out: it orders nothing. */
+/** Omits dependencies that the binding satisfies from outside the fleet, because they do not affect ordering. */
 export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): Declaration {
   const { target } = binding;
   const open = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);

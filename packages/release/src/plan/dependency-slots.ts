@@ -20,8 +20,8 @@ const textOf = (parts: readonly LaunchPart[]): string =>
   parts.map((one) => ('literal' in one ? one.literal : '')).join('');
 
 /**
- * Fills the slots of dependencies. An address becomes text. A variable with a credential leaves the environment and
- * becomes a variable of that secret, so that its value is put together only at the start (F30).
+ * Fills the dependency slots. An address becomes literal text. A variable with a credential moves from the environment
+ * to that secret's variables, so its value is assembled only at launch (F30).
  */
 export function fillDependencies(
   plan: Plan,
@@ -84,7 +84,7 @@ export function fillDependencies(
 const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefined =>
   graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
 
-/** Leaves only the slots of credentials. A word that names an optional dependency which nobody meets becomes empty. */
+/** Fills all dependency slots except credentials. A value that refers to an unmet optional dependency becomes empty. */
 function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach): LaunchValue {
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {
@@ -103,7 +103,7 @@ function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach):
   return 'parts' in value ? { parts } : value;
 }
 
-/** Changes every word of a plan that has a slot, wherever it stands. */
+/** Maps every value that has a slot, anywhere in the plan. */
 function mapWords<T>(value: T, change: (word: LaunchValue) => LaunchValue): T {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item: unknown) => mapWords(item, change)) as T;

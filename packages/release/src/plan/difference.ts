@@ -1,14 +1,14 @@
 import type { LaunchContract, LaunchValue } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 
-/** One setting that differs between two plans. `null`: that plan does not have it. */
+/** One setting that differs between two plans. `null` means that the plan does not have the setting. */
 export interface PlanChange {
   readonly setting: string;
   readonly before: string | null;
   readonly after: string | null;
 }
 
-/** The binding's own digest differs whenever any of its settings does, so it is told only if nothing else is. */
+/** The binding's digest changes with any of its settings, so it is reported only if nothing else differs. */
 export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChange[] {
   const hidden = new Set(
     [before, after].flatMap(({ launch }) => (launch?.secrets ?? []).flatMap(({ variables = [] }) => variables)),
@@ -22,7 +22,7 @@ export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChang
 }
 
 /**
- * Every field of a plan by its path, so that a new field is compared without a line here. A variable in `hidden` is a
+ * Flattens a plan into fields by path, so a new field is compared without any code here. A variable in `hidden` is a
  * secret in one of the two plans, so its plain value in the other is not shown (F30).
  */
 function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
@@ -61,11 +61,11 @@ function flattened(path: string, value: unknown): readonly (readonly [string, st
   return items.flatMap(([name, item]) => flattened(`${path}.${idOf(item) ?? name}`, item));
 }
 
-/** An item of a list goes by its id, so that one more item does not shift the others. */
+/** List items are keyed by id, so inserting one does not shift the others. */
 const idOf = (item: unknown): string | null =>
   typeof item === 'object' && item !== null && 'id' in item && typeof item.id === 'string' ? item.id : null;
 
-/** A value that reads as one line; `null` for one that is compared field by field. */
+/** Formats a value as one line. Returns `null` for a value that is compared field by field. */
 function textOf(value: unknown): string | null {
   if (typeof value !== 'object' || value === null) return String(value);
   if (Array.isArray(value)) {
@@ -77,7 +77,7 @@ function textOf(value: unknown): string | null {
   return 'host' in value && 'port' in value ? `${String(value.host)}:${String(value.port)}` : null;
 }
 
-/** A variable may be called `slot` too; its value is then an object. */
+/** An environment variable may also be named `slot`. Its value is then an object, not a string. */
 const isLaunchValue = (value: object): value is LaunchValue =>
   ('parts' in value && Array.isArray(value.parts)) ||
   ('literal' in value && typeof value.literal === 'string') ||

@@ -11,7 +11,7 @@ import { compileSecrets, withoutSecrets } from './secrets.ts';
 /** Where the step leaves the image, in the staged tree. */
 const ARCHIVE = '.idunn-image.tar';
 
-/** I11: a recipe cannot give itself the machine's container engine. */
+/** I11: a recipe cannot grant itself access to the machine's container engine. */
 export function checkDockerfile(asked: RecipeDocument, { binding, document }: BindingDocument): readonly ConfigFault[] {
   if (dockerfileOf(asked.recipe) === undefined || binding.runner[DOCKERFILE] !== undefined) return [];
   const message =
@@ -26,7 +26,7 @@ interface Build {
   readonly artifacts: readonly ArtifactSpec[];
 }
 
-/** A Dockerfile is one more step, after the recipe's own, whose output is the image's archive. */
+/** A Dockerfile adds one step after the recipe's own steps. Its output is the image archive. */
 export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, isBuiltHere: boolean): Build {
   const asked = dockerfileOf(recipe);
   if (asked === undefined) return build;

@@ -1,6 +1,6 @@
 import type { Plan } from '../model/plan.ts';
 
-/** Who runs a plan's program and who carries its route, as a binding names them. For people, not for decisions. */
+/** The names of a plan's workload and route drivers, as a binding writes them. For display only, not for decisions. */
 export const driverNamesOf = ({ launch, route }: Plan): { readonly workload: string; readonly route: string } => ({
   workload: launch.manager?.driver ?? 'process',
   route: routeDriverOf(route),

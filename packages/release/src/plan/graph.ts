@@ -11,7 +11,7 @@ import { compileSecrets } from './secrets.ts';
 
 export interface GraphInputs extends Documents {
   readonly fleet: Fleet;
-  /** By capability. Where none is named, the first target whose binding may provide it is taken. */
+  /** The provider for each capability. Defaults to the first target whose binding may provide it. */
   readonly providers?: Readonly<Record<string, string | null>>;
 }
 
@@ -47,7 +47,10 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   );
 }
 
-/** What a slot needs where machines are the reason that it cannot be filled; else `null`. */
+/**
+ * If a slot cannot be filled because of which machines the targets run on, describes what it needs. Otherwise returns
+ * `null`.
+ */
 function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'address' | 'secret'): string | null {
   if (provider === undefined) return null;
   const { target, node } = provider;
@@ -76,7 +79,10 @@ export function bindDependency(fleet: Fleet, binding: Binding, dependency: Plann
   return { ...need, address, probe: { ...asked, ...probed } };
 }
 
-/** The secret that the bindings give this dependent. A provider's own is granted by the provider's binding (I11). */
+/**
+ * The secret that the bindings give this dependent. A provider's secret must be granted by the provider's binding
+ * (I11).
+ */
 function credentialOf(fleet: Fleet, binding: Binding, { capability, provider }: PlannedDependency): SecretGrant | null {
   const owner = provider === null ? binding : fleet.bindings.get(provider)?.binding;
   const name =
@@ -90,14 +96,14 @@ function credentialOf(fleet: Fleet, binding: Binding, { capability, provider }: 
   return { ...secret, name: own, ...('storedFor' in secret ? { storedAs: secret.name } : {}) };
 }
 
-/** Whether today's bindings give a plan this secret as the credential of a dependency. */
+/** Whether the current bindings give a plan this secret as the credential of a dependency. */
 export function stillGrantsCredential(fleet: Fleet, binding: Binding, plan: Plan, secret: SecretGrant): boolean {
   const { variables: _, around: __, ...source } = secret;
   const granted = (plan.graph?.dependencies ?? []).map((one) => credentialOf(fleet, binding, one));
   return granted.some((one) => one !== null && digestJson(one) === digestJson(source));
 }
 
-/** Whether today's bindings would bind a dependency of an earlier plan in the same way. */
+/** Whether the current bindings would bind a dependency of an earlier plan in the same way. */
 export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): boolean {
   const { capability, provider, address } = dependency;
   const now = bindDependency(fleet, binding, dependency);

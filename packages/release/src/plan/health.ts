@@ -5,7 +5,7 @@ import { launchValue } from './launch.ts';
 
 type AskedHealth = NonNullable<Recipe['health']>;
 
-/** The health contract that a recipe asks for; every kind but `idunn` is the attendant's to carry out. */
+/** Compiles the health contract that a recipe requests. The attendant runs every kind except `idunn`. */
 export function compileHealth(asked: AskedHealth, launch: LaunchContract, binding: Binding): HealthContract {
   const { freshness_ms: freshnessMs } = asked;
   if (asked.kind === 'idunn') {
@@ -48,7 +48,10 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
   }
 }
 
-/** Frameworks answer only under hosts that they know, and send a plain request on to https: it looks like a user's. */
+/**
+ * Makes the probe look like a user's request. Frameworks respond only for known hosts, and redirect plain HTTP to
+ * https.
+ */
 function asThroughRoute(asked: string | undefined, { route }: Binding): { readonly headers?: Record<string, string> } {
   const host = asked ?? route?.names[0]?.replace('*', 'idunn');
   const headers = {
@@ -58,7 +61,9 @@ function asThroughRoute(asked: string | undefined, { route }: Binding): { readon
   return Object.keys(headers).length === 0 ? {} : { headers };
 }
 
-/** A program of the artifacts, or the interpreter that the binding admitted for the service itself (I11). */
+/**
+ * The probe runs a program from the artifacts, or the interpreter that the binding allows for the service itself (I11).
+ */
 function compileProgram(word: string | { readonly slot: string }, { program }: LaunchContract): LaunchValue {
   if (typeof word !== 'string') return { slot: word.slot };
   if (word.includes('/') && program.kind !== 'image') {

@@ -9,43 +9,49 @@ import type { ListenAddress, RouteContract } from '../model/plan.ts';
 import { rulesOf } from '../proxies/check.ts';
 import { siteDirectories } from './site-places.ts';
 
-/** What planning has to know about the machine, asked before anything is fetched (F1). Absolute paths. */
+/** What planning needs to know about the machine. It is queried before anything is fetched (F1). Paths are absolute. */
 export interface HostQuestions {
   readonly target: string;
   /** Files whose digest becomes part of the plan. */
   readonly interpreters: readonly string[];
-  /** Files that only have to be there and executable. */
+  /** Files that only need to exist and be executable. */
   readonly programs: readonly string[];
   readonly secrets: readonly string[];
   readonly directories: readonly string[];
-  /** What steps and the workload are to be shown; it has to be there. */
+  /** Paths to mount for steps and the workload. They must exist. */
   readonly mounts: readonly string[];
-  /** What steps and the workload are to be passed. */
+  /** Devices to pass to steps and the workload. */
   readonly devices?: readonly string[];
-  /** The directory whose file system must have the room that a recipe asks for. */
+  /** The directory whose file system must have the free space that a recipe requests. */
   readonly disk?: string;
   /** Logins. */
   readonly users: readonly string[];
-  /** Users and groups by name; those of every target's workload, and who may read, because no two may be the same. */
+  /**
+   * Users and groups by name. The users include those of every target's workload and the repository readers, because no
+   * two may be the same.
+   */
   readonly accounts?: readonly string[];
   readonly groups?: readonly string[];
-  /** A state root that root is to give to the users of a workload. */
+  /** State roots that root will hand over to a workload's users. */
   readonly givenRoots?: readonly string[];
-  /** Where the route is to listen. */
+  /** The addresses that the route will listen on. */
   readonly listen?: readonly ListenAddress[];
   /** The route that is to listen there. The driver that carries it may hold the address already. */
   readonly route?: Pick<RouteContract, 'name' | 'proxy'>;
-  /** Whether bubblewrap works. Rehearsals need it, and so do the scratch paths of a recipe that is not read yet. */
+  /**
+   * Asks whether bubblewrap works. Rehearsals need it, and so do scratch paths in the recipe, which has not been read
+   * yet.
+   */
   readonly sandbox?: boolean;
 }
 
-/** Why nobody of ours can listen on an address. */
+/** Why Idunn cannot listen on an address. */
 export interface Bar {
   readonly kind: 'taken' | 'forbidden';
   readonly because: string;
 }
 
-/** The machine's answers, by path. */
+/** The facts about the machine, by path. */
 export interface HostFacts {
   /** Absent on Linux. */
   readonly platform?: 'windows';
@@ -60,34 +66,36 @@ export interface HostFacts {
   readonly disk?: { readonly path: string; readonly freeBytes: Evidence<number> };
   /** The uid of each login. */
   readonly users: Readonly<Record<string, Evidence<number>>>;
-  /** Absent where none was asked for. */
+  /** Omitted if none were requested. */
   readonly accounts?: Readonly<Record<string, Evidence<{ readonly uid: number; readonly gid: number }>>>;
   readonly groups?: Readonly<Record<string, Evidence<{ readonly gid: number }>>>;
-  /** What keeps the router from an address, as `HOST:PORT`; absent where nobody asked. */
+  /** What prevents the router from listening on each address, keyed by `HOST:PORT`. Omitted if not requested. */
   readonly barred?: Readonly<Record<string, Bar | null>>;
-  /** Whether the end of every process of a program can be proven, by control groups; absent: nobody asked. */
+  /** Whether control groups can prove that every process of a program has exited. Omitted if not requested. */
   readonly endsProvable?: boolean;
-  /** Of each secret and given state root: where another user could exchange it; `null`: nowhere. */
+  /**
+   * For each secret and each state root in `givenRoots`: where another user could replace it, or `null` if none could.
+   */
   readonly untrusted?: Readonly<Record<string, Evidence<Untrusted | null>>>;
   /** The user that Idunn runs as. */
   readonly uid?: number;
-  /** What keeps rehearsals from a sandbox of their own; `null`: nothing. Absent where nobody asked. */
+  /** Why rehearsals cannot get their own sandbox, or `null` if they can. Omitted if not requested. */
   readonly unconfined?: Pick<Refusal, 'reason' | 'remedy'> | null;
   /** The secrets whose values came from another machine of the region, by name. */
   readonly carried?: readonly string[];
-  /** Only of another machine: what its owner has not granted, and what was therefore not looked at. */
+  /** Only for a remote machine: what its owner has not granted, and was therefore not inspected. */
   readonly ungranted?: Refusal;
   readonly signer: Evidence<{ readonly keyId: string; readonly publicKey: string }>;
 }
 
 /**
- * A directory and those around it, itself first: one identity each, made of device and inode, or for a part that does
- * not exist yet of the identity above it and the name. Links and mounts are followed, so one directory has one
- * identity however it is reached.
+ * The identities of a directory and its ancestors, starting with the directory itself. An identity is device plus
+ * inode, or, for a part that does not exist yet, the parent's identity plus the name. Links and mounts are followed, so
+ * a directory has the same identity by any path.
  */
 export type Lineage = readonly string[];
 
-/** All that must be asked for one binding; the state roots of its machine are compared with its own. */
+/** All host questions for one binding. Its state root is compared with the other state roots on its machine. */
 export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQuestions {
   const fleet = fleetOn(whole, binding.node);
   const disk = binding.state?.root ?? (fleet.isElsewhere === true ? undefined : fleet.directories.releases);
@@ -133,7 +141,7 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
 export const hostProgramsOf = ({ kind, allowed_programs }: Binding['runner'][string]): Record<string, string> =>
   kind === 'container' ? {} : allowed_programs;
 
-/** The users of a binding's workload, first the one that is always there. */
+/** The users of a binding's workload. The primary user comes first. */
 export const usersOf = ({ workload: { user, alternate_user: other } }: Binding): readonly string[] =>
   [user, other].filter((name) => name !== undefined);
 

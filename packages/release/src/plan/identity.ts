@@ -10,7 +10,7 @@ import { readersOf } from '../fleet/readers.ts';
 import type { NamedGroup, NamedUser, WorkloadIdentity } from '../model/plan.ts';
 import { type HostFacts, usersOf } from './host-facts.ts';
 
-/** What the machine contradicts in the users and groups of a workload (I11). */
+/** Checks a workload's users and groups against the machine (I11). */
 export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFacts): readonly ConfigFault[] {
   const { binding, document } = bound;
   const { user, alternate_user: other, group } = binding.workload;
@@ -65,7 +65,7 @@ function checkUser(
     const first = host.accounts?.[binding.workload.user];
     if (first?.kind === 'seen' && first.value.uid === uid) return fault('it is the user that it takes turns with');
   }
-  // Whoever is the reader's user could put other commits into its object caches (I2).
+  // A program that runs as the reader's user could put other commits into the reader's object caches (I2).
   const reader = readersOf(fleet.source.reader).find((may) => host.accounts?.[may]?.kind === 'seen');
   const reads = reader === undefined ? undefined : host.accounts?.[reader];
   if (reads?.kind === 'seen' && reads.value.uid === uid) return fault(`${name} reads the repositories`);
@@ -87,7 +87,7 @@ function checkGroup({ document }: BindingDocument, host: HostFacts, name: string
   return [faultAt(document, ['workload', 'group'], 'workload-user-unusable', `workload.group: ${message}`)];
 }
 
-/** Name and number both hold: a group that was made anew under an old name is another group. */
+/** Both name and gid must match. A group that was recreated under an old name is a different group. */
 function checkStateGroup({ binding: { state }, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   if (state?.group === undefined) return [];
   const { name, gid } = state.group;
@@ -109,7 +109,7 @@ function unresolved(what: 'user' | 'group', name: string, evidence: Evidence<unk
   return `this machine has no ${what} ${name}`;
 }
 
-/** The numbers of an admitted binding's users; `null` where the daemon's own user runs the program. */
+/** Resolves the ids of an admitted binding's users. Returns `null` if the program runs as the daemon's own user. */
 export function compileIdentity({ workload }: Binding, host: HostFacts): WorkloadIdentity | null {
   const { user, alternate_user: other, group } = workload;
   if (user === undefined) return null;

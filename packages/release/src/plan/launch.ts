@@ -12,7 +12,10 @@ import { compileWritable } from './writable.ts';
 /** The artifact that a sealed interpreter is installed as. */
 export const INTERPRETER_ARTIFACT = 'interpreter';
 
-/** A word of recipe or binding as the plan keeps it: operator slots become the operator's literal text here and now. */
+/**
+ * Compiles a value from the recipe or binding for the plan. Operator slots are replaced with the operator's literal
+ * text at this point.
+ */
 export function launchValue(word: TemplatePart, binding: Binding): LaunchValue {
   const parts = partsOf(word).map((part): LaunchPart => {
     if (typeof part === 'string') return { literal: part };
@@ -104,7 +107,9 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   };
 }
 
-/** Without the binding's word the program gets the sealed files, and its runtime compiles them at each start. */
+/**
+ * Unless the binding allows compiling, the program gets the sealed files, and its runtime compiles them at each start.
+ */
 const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
   interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
 
@@ -141,7 +146,7 @@ export function compileProgram(
   return { kind: 'interpreter', origin: 'host', path: admitted.path, digest: digest.value, ...entry };
 }
 
-/** A grant that admission has already found; its absence is a fault of ours. */
+/** Looks up a grant that admission has already checked. A missing one is a bug in Idunn. */
 function granted<T>(table: Readonly<Record<string, T>>, name: string): T {
   const value = Object.hasOwn(table, name) ? table[name] : undefined;
   if (value === undefined) throw new TypeError(`an unchecked grant: ${name}`);

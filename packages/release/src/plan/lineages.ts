@@ -2,8 +2,8 @@ import type { Evidence } from '@idunn/kernel';
 import type { Lineage } from './host-facts.ts';
 
 /**
- * How the first lies to the second, in words; `null` when they are apart. What cannot be looked at counts as
- * overlapping (I10).
+ * Describes how the first directory overlaps the second. Returns `null` if they are disjoint. A directory that cannot
+ * be inspected counts as overlapping (I10).
  */
 export function overlap(own: Lineage, other: Evidence<Lineage> | undefined): string | null {
   if (other?.kind !== 'seen') return 'cannot be told from';
@@ -14,7 +14,7 @@ export function overlap(own: Lineage, other: Evidence<Lineage> | undefined): str
   return other.value.includes(mine) ? 'holds' : null;
 }
 
-/** What keeps a thing of the machine from being used, in words. */
+/** Describes why something on the machine cannot be used. */
 export function problem(evidence: Evidence<unknown> | undefined, seen: string): string {
   if (evidence === undefined) return 'was not looked at';
   switch (evidence.kind) {

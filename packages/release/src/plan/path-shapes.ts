@@ -7,7 +7,7 @@ import type { HostFacts } from './host-facts.ts';
 
 type Placed = readonly [field: Path, path: string | undefined];
 
-/** Each field that takes a path of either system must have one of its machine's. */
+/** Checks that each field that accepts both Linux and Windows paths has the right kind for its machine. */
 export function checkPathShapes({ binding, document }: BindingDocument, { platform }: HostFacts): ConfigFault[] {
   const paths: readonly Placed[] = [
     [['state', 'root'], binding.state?.root],

@@ -6,7 +6,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Plan } from '../model/plan.ts';
 
-/** What keeps a binding out of a region. None of it needs the source (F1). */
+/** Reports what prevents a binding from joining a region. These checks do not need the source (F1). */
 export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument): readonly ConfigFault[] {
   if (binding.region === undefined) return [];
   if (binding.target === 'observer') {
@@ -21,7 +21,7 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
   return [faultAt(document, ['region'], 'region-not-joined', 'region: this machine is in no region')];
 }
 
-/** Absent without `[region]`, so that such a plan keeps its digest. */
+/** Omitted without `[region]`, so the digest of such a plan is unaffected. */
 export function compileRegion({ region }: Binding): Pick<Plan, 'region'> {
   if (region === undefined) return {};
   const filesEveryMs = region.files === 'continuous' ? null : region.files;

@@ -7,9 +7,9 @@ import { refusedFaults } from '../configuration/fault.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
 
-/** Replicas of one target. */
+/** The maximum number of replicas of one target. */
 export const REPLICA_LIMIT = 32;
-/** The observer takes 16 connections of one user, and a candidate needs one of them. */
+/** The observer accepts 16 connections per user, and a candidate needs one of them. */
 const REPLICAS_OF_ONE_USER = 15;
 
 const whyAt = (place: TargetPlace): string =>
@@ -17,7 +17,7 @@ const whyAt = (place: TargetPlace): string =>
     ? 'a service of a region has one replica'
     : 'only the built-in router spreads requests over replicas';
 
-/** A plan of one replica has no such field, so that it keeps its digest. */
+/** A plan with one replica omits the field, so its digest is unaffected. */
 export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
   const why = whyNotReplicated(plan, replicas);
   if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
@@ -42,6 +42,6 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (launch.endpoint === null) return null;
   const { fromPort, toPort } = launch.endpoint;
   const ports = toPort - fromPort + 1;
-  // Each replica keeps a second port for its next start.
+  // Each replica reserves a second port for its next start.
   return ports < 2 * count ? `${count} replicas need ${2 * count} ports, and [endpoint] has ${ports}` : null;
 }

@@ -7,7 +7,7 @@ import type { BoundRoute } from '../proxies/rules.ts';
 /** A move or a migration gives a program at least this long to start. */
 export const MOVE_HOLD_MS = 15_000;
 
-/** An optional field that is not asked for stays out of the contract, so that the plan keeps its digest. */
+/** Unset optional fields are omitted from the contract, so the plan's digest is unaffected. */
 export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {
   const { route, region, state } = bound.binding;
   const name = routeName(bound);

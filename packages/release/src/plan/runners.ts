@@ -6,7 +6,7 @@ import { compileSecrets, withoutSecrets } from './secrets.ts';
 
 type AskedRunner = Recipe['runner'][string];
 
-/** What stands behind each runner profile that an admitted recipe asks for. */
+/** Compiles the grant for each runner profile that an admitted recipe requests. */
 export const compileRunners = (recipe: Recipe, binding: Binding): Record<string, RunnerGrant> =>
   Object.fromEntries(Object.entries(recipe.runner).map(([name, asked]) => [name, compileRunner(name, asked, binding)]));
 
@@ -16,7 +16,8 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
   if (grant === undefined) throw new TypeError(`an unchecked runner: ${name}`);
   const of = <T>(table: Readonly<Record<string, T>>, admits: (name: string) => boolean) =>
     Object.fromEntries(Object.entries(table).filter(([name]) => admits(name)));
-  // A step gets what its profile asks for; `PATH` and the way to the network are the operator's alone to give.
+  // A step gets the variables that its profile requests. It also gets `PATH` and the network variables, which only the
+  // operator sets.
   const variables = of(
     grant.environment,
     (name) => asked.environment.includes(name) || name === 'PATH' || NETWORK_VARIABLES.includes(name),
@@ -30,7 +31,7 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
   };
   if (grant.kind === 'host-native') return { kind: 'host-native', ...common };
   return {
-    // Parsing admits an image with a container, and only there.
+    // Parsing allows an image only for a container runner.
     ...(grant.image === undefined ? { kind: 'bubblewrap' } : { kind: 'container', image: grant.image }),
     ...common,
     mounts: grant.mount.map(({ source, destination = source }) => ({ source, destination })),

@@ -2,8 +2,8 @@ import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
 
 /**
- * Whether a plan can take the files of an earlier one: only the service's variables differ, and no step sees those.
- * An edit of the binding that changes no setting is the operator's way to build again, so it does not count.
+ * Whether a plan can reuse the files of an earlier one: only the service's variables differ, and no step sees those. A
+ * binding edit that changes no setting is how an operator forces a rebuild, so it returns false.
  */
 export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean {
   if (plan.launch === undefined || withoutVariables(plan) !== withoutVariables(earlier)) return false;

@@ -8,7 +8,7 @@ const COMMAND_TIMEOUT_MS = 15_000;
 
 type Variables<Word> = Readonly<Record<string, Word | SecretReference>>;
 
-/** The variables whose values a plan may hold. */
+/** Removes secrets, and keeps the variables whose values a plan may contain. */
 export const withoutSecrets = <Word>(variables: Variables<Word>): Record<string, Word> =>
   Object.fromEntries(
     Object.entries(variables).filter((entry): entry is [string, Word] => !isSecretReference(entry[1])),

@@ -18,7 +18,7 @@ export function sitePlaces(fleet: Fleet, binding: Binding): SitePlaces {
   return { releaseRoot: release_root, currentLink: current_link };
 }
 
-/** A path that belongs to one target. */
+/** A path that one target owns. */
 export interface OwnPlace {
   readonly field: Path;
   readonly path: string;
@@ -38,10 +38,13 @@ function placesOf(fleet: Fleet, binding: Binding): readonly OwnPlace[] {
   return places.filter((place) => place !== false);
 }
 
-/** The link itself is never followed: it names a release. */
+/** The link itself is never followed, because it points to a release. */
 export const directoryOf = ({ path, kind }: OwnPlace): string => (kind === 'link' ? posix.dirname(path) : path);
 
-/** Each place of the binding with those of the fleet that it is compared with; one of a pair is a static release's. */
+/**
+ * Pairs each path of the binding with the fleet's paths that it is compared with. In each pair, at least one belongs to
+ * a static release.
+ */
 export function pairsOf(fleet: Fleet, binding: Binding) {
   const own = placesOf(fleet, binding);
   const others =
@@ -55,7 +58,7 @@ export function pairsOf(fleet: Fleet, binding: Binding) {
   }));
 }
 
-/** The directories that `checkSitePlaces` has to know. */
+/** The directories that `checkSitePlaces` needs facts about. */
 export const siteDirectories = (fleet: Fleet, binding: Binding): readonly string[] => [
   ...pairsOf(fleet, binding).flatMap(({ place, against }) =>
     against.length === 0 ? [] : [place, ...against.map((one) => one.place)].map(directoryOf),

@@ -11,7 +11,10 @@ import { sitePlaces } from './site-places.ts';
 
 const KEEP_ASSETS_MS = 24 * 3_600_000;
 
-/** Both files are of a static release, or neither is. Any other fault would only follow from this one. */
+/**
+ * Either both recipe and binding describe a static release, or neither does. Any other fault would only follow from a
+ * mismatch.
+ */
 export function checkKind(asked: RecipeDocument, bound: BindingDocument): ConfigFault[] {
   const isStatic = asked.recipe.static_release !== undefined;
   if (isStatic === isStaticBinding(bound.binding)) return [];
@@ -22,7 +25,7 @@ export function checkKind(asked: RecipeDocument, bound: BindingDocument): Config
   return [faultAt(asked.document, [isStatic ? 'static_release' : 'service'], 'not-admitted', message, related)];
 }
 
-/** The carried file stands beside the artifact, so it cannot have an artifact's name. */
+/** The carried file is stored next to the artifact, so it cannot have an artifact's name. */
 export function checkCarry(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
   const index = asked.recipe.artifact.findIndex(({ id }) => id === binding.workload.carry?.destination);
   if (index === -1) return [];

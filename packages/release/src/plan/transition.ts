@@ -18,7 +18,10 @@ const UNSUPPORTED = 'feature-not-yet-supported';
 /** Of the places that a binding chooses, only a region refuses migrations. */
 const IN_REGION = 'in a region: not yet supported';
 
-/** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
+/**
+ * Whether a migration between two schemas is needed depends on the state, so the authority checks the permissions for
+ * it.
+ */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
   const { binding, document } = bound;
   const { state, workload } = binding;
@@ -70,7 +73,7 @@ function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { un
   return faults;
 }
 
-/** Absent where neither file speaks of it, so that such a plan keeps its digest. */
+/** Omitted if neither file mentions a transition, so the digest of such a plan is unaffected. */
 export function compileTransition(recipe: Recipe, binding: Binding, host: HostFacts): Pick<Plan, 'transition'> {
   const { state, service } = recipe;
   if (state === undefined || service === undefined || binding.state === undefined) return {};

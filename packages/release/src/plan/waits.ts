@@ -3,17 +3,22 @@ import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS, DEFAULT_REHEARSAL_MS } from '..
 import type { Plan, RouteContract } from '../model/plan.ts';
 import { MOVE_HOLD_MS } from './route.ts';
 
-/** Unless the binding sets `route.hold_ms`, a request may wait for a deployment at least and at most this long. */
+/**
+ * The lower and upper bounds on how long a request may be held for a deployment, unless the binding sets
+ * `route.hold_ms`.
+ */
 export const LONG_HOLD_MS = 120_000;
 export const LONGEST_HOLD_MS = 600_000;
-/** The real pause includes the stop, and shares the machine with the clients. */
+/** The real pause is longer than the measured one: it includes the stop, and shares the machine with the clients. */
 const MARGIN = 2;
-/** Half the connections of a listener. At about 7 KiB each, they cost the router 56 MiB beside `route.hold_bytes`. */
+/**
+ * Half of a listener's connections. At about 7 KiB each, they cost the router 56 MiB in addition to `route.hold_bytes`.
+ */
 const LONG_HOLD_REQUESTS = 8_192;
 
 /**
- * What a plan holds where the binding leaves the setting out. Idunn waits longer than these values, which stay in the
- * plan because its digest covers them.
+ * The values in a plan when the binding omits a setting. Idunn actually waits longer, but the plan keeps these values
+ * because its digest covers them.
  */
 const DEFAULTS: Record<'route.hold_ms' | 'route.hold_requests' | 'rehearsal.timeout_ms', readonly number[]> = {
   'route.hold_ms': [DEFAULT_HOLD_MS, MOVE_HOLD_MS],
@@ -24,8 +29,8 @@ const DEFAULTS: Record<'route.hold_ms' | 'route.hold_requests' | 'rehearsal.time
 type WaitSetting = keyof typeof DEFAULTS;
 
 /**
- * The settings that the binding sets to a default's value, which the plan cannot tell from leaving them out. Each is
- * `SETTING=VALUE`, because a rollback holds the list against an older plan.
+ * The settings that the binding explicitly sets to a default value, which the plan cannot distinguish from omitting
+ * them. Each is `SETTING=VALUE`, because a rollback compares the list with an older plan.
  */
 export function explicitWaits({ document }: BindingDocument): readonly string[] {
   return (Object.keys(DEFAULTS) as WaitSetting[]).flatMap((setting) => {
@@ -38,11 +43,14 @@ export function explicitWaits({ document }: BindingDocument): readonly string[] 
 const isLeftOut = (setting: WaitSetting, ms: number, explicit: readonly string[]): boolean =>
   DEFAULTS[setting].includes(ms) && !explicit.includes(`${setting}=${ms}`);
 
-/** How long a request may wait for a deployment, whatever its rehearsal measures. */
+/** The longest that a request may be held for a deployment, whatever the rehearsal measures. */
 export const longestHoldMs = ({ holdMs }: RouteContract, explicit: readonly string[] = []): number =>
   isLeftOut('route.hold_ms', holdMs, explicit) ? LONGEST_HOLD_MS : holdMs;
 
-/** How long a request may wait for this pause. Where no rehearsal measured it, the start may use up its deadline. */
+/**
+ * How long a request may be held for this pause. If no rehearsal measured the pause, the start may take its full
+ * deadline.
+ */
 export function holdMsFor({ route, deadlines }: Plan, measuredMs: number | null, explicit?: readonly string[]): number {
   if (route === null) return 0;
   const startMs = Math.max(deadlines.warmingMs, deadlines.readyMs);
@@ -54,7 +62,7 @@ export function holdMsFor({ route, deadlines }: Plan, measuredMs: number | null,
 export const holdRequestsFor = ({ holdRequests }: RouteContract, explicit: readonly string[] = []): number =>
   isLeftOut('route.hold_requests', holdRequests, explicit) ? LONG_HOLD_REQUESTS : holdRequests;
 
-/** By default a rehearsal gets as long as the start that it stands for. */
+/** By default, a rehearsal gets as much time as the real start. */
 export function withRehearsalTime(plan: Plan, explicit: readonly string[] = []): Plan {
   const { rehearsal, deadlines } = plan;
   if (rehearsal === null || !isLeftOut('rehearsal.timeout_ms', rehearsal.timeoutMs, explicit)) return plan;

@@ -3,9 +3,9 @@ import { hasOwnUser } from '../model/own-user.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContract } from '../model/plan.ts';
 
 /**
- * How a program would come upon its living state when it is only told of a copy, in words; `null` when slots tell it
- * where every store is, and nothing else that it is given names the state. A program that asks for its path and opens
- * another one that stands in its own files is not seen here.
+ * Describes how a program could reach its live state when it is given only the path of a copy. Returns `null` if slots
+ * supply the path of every store and nothing else that it is given names the state. This does not detect a program that
+ * takes the path but opens another one that is hard-coded in its files.
  */
 export function wayToState(launch: LaunchContract, state: StateContract): string | null {
   const ways = (launch.companions ?? []).flatMap((companion) => {
@@ -17,7 +17,7 @@ export function wayToState(launch: LaunchContract, state: StateContract): string
 
 function wayOf(launch: LaunchContract, { root, stores }: StateContract): string | null {
   const { program, becomes, args, environment } = launch;
-  // Ownership of a copy cannot follow it: only a sandbox shows it the copy in the state's place.
+  // A copy's ownership cannot be adapted to that user. Only a sandbox can mount the copy at the state's path.
   if (hasOwnUser(launch)) return 'it has a user of its own';
   const words = [
     ...[program, becomes]
@@ -38,7 +38,7 @@ const ownWords = (program: LaunchProgram | undefined): readonly LaunchValue[] =>
 
 const partsOf = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
 
-/** Whether a text holds a path or one below it, in a URL too: `sqlite:////srv/app/db`, `file:%2Fsrv%2Fapp`. */
+/** Whether a text contains a path or one under it, even in a URL: `sqlite:////srv/app/db`, `file:%2Fsrv%2Fapp`. */
 export function namesPath(text: string, path: string): boolean {
   const plain = text.replaceAll(/%2f/gi, '/').replaceAll(/\/{2,}/g, '/');
   const goesOn = /[\w.-]/;

@@ -3,7 +3,7 @@ import { refusedCell } from '../combinations/cells.ts';
 import { FEATURES, type Feature } from '../combinations/features.ts';
 import { type Plan, startKindOf } from '../model/plan.ts';
 
-/** Refuses by name what a plan needs and only Linux can do. */
+/** Refuses a plan that needs Linux-only features, and names them. */
 export function runsOnWindows(plan: Plan): Outcome<'accepted'> {
   const { launch, target } = plan;
   const needs: readonly (readonly [Feature, boolean, string?])[] = [

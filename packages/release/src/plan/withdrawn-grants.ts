@@ -18,12 +18,12 @@ import { compileRoute } from './route.ts';
 import { stillGrantsSecret } from './secrets.ts';
 import { sitePlaces } from './site-places.ts';
 
-/** A place in the binding, whether it still grants what the release uses, and what that is. */
+/** A field of the binding, whether it still grants what the release uses, and a description of that use. */
 type Grant = readonly [path: Path, holds: boolean, used: string];
 
 /**
- * What a sealed plan uses and today's binding no longer grants (I11). Values are not grants: an old environment value,
- * deadline or hold time comes back with its plan. What only the build used is not looked at.
+ * Reports what a sealed plan uses but the current binding no longer grants (I11). Values are not grants: an old
+ * environment value, deadline or hold time is restored with its plan. Grants that only the build used are not checked.
  */
 export function withdrawnGrants(
   plan: AnyPlan,
@@ -189,7 +189,7 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
   ];
 }
 
-/** An old plan must not get round a control that the binding has gained since. */
+/** An old plan must not bypass a control that was added to the binding later. */
 function controls({ source, steward, prebuilt, package: packaged }: AnyPlan, binding: Binding): readonly Grant[] {
   const { selection, authorizers } = binding.source;
   const signer = source.authorization?.publicKey;

@@ -10,7 +10,7 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 
-/** Those of an image are in the contract of its manager. */
+/** An image's writable paths are in its manager's contract instead. */
 export function compileWritable({ service, state }: Recipe): Pick<LaunchContract, 'writable'> {
   if (service === undefined || service.image !== undefined) return {};
   const { artifact, scratch = [] } = service;
@@ -20,7 +20,7 @@ export function compileWritable({ service, state }: Recipe): Pick<LaunchContract
   return scratch.length + mounts.length === 0 ? {} : { writable: { artifact, scratch, mounts } };
 }
 
-/** Writable paths need a mount namespace, which systemd makes for a unit, and bubblewrap for any other process. */
+/** Writable paths need a mount namespace. systemd creates one for a unit, and bubblewrap for any other process. */
 export function checkWritableHere(
   { recipe, document }: RecipeDocument,
   bound: BindingDocument,

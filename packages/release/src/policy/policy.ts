@@ -4,7 +4,10 @@ import { refusedFaults } from '../configuration/fault.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { type PolicyFile, policyShape } from './schema.ts';
 
-/** What a build must show before it serves. It is no part of a plan, so a change restarts nothing. */
+/**
+ * The requirements that a build must meet before it serves. A policy is not part of a plan, so changing it restarts
+ * nothing.
+ */
 export interface Policy extends Omit<PolicyFile, 'schema' | 'rollout'> {
   readonly rollout?: RolloutPolicy;
 }
@@ -12,17 +15,17 @@ export interface Policy extends Omit<PolicyFile, 'schema' | 'rollout'> {
 export interface RolloutPolicy {
   /** `client`, `request` or `cookie:NAME`. */
   readonly by: string;
-  /** Never empty. The shares are per cent, and rise. */
+  /** Never empty. The shares are percentages, in increasing order. */
   readonly stages: readonly { readonly share: number; readonly windowMs: number }[];
-  /** In each window, on each side. */
+  /** The minimum number of requests in each window, on each side. */
   readonly minRequests: number;
-  /** How long counted requests may take to answer once their window is over. */
+  /** How long counted requests may take to finish after their window ends. */
   readonly settleMs: number;
   /** `null`: each stage waits for an operator. */
   readonly pass: PassRules | null;
 }
 
-/** Parts are from 0 to 1. `null`: no such rule. */
+/** Fractions are from 0 to 1. `null` means that the rule is not set. */
 export interface PassRules {
   readonly success: number | null;
   readonly successDrop: number | null;
@@ -36,13 +39,13 @@ export interface NamedPolicy extends Policy {
   readonly digest: Digest;
 }
 
-/** A valid policy, with the file it came from for faults that show up later. */
+/** A valid policy, with its source file for reporting faults that are found later. */
 export interface PolicyDocument {
   readonly policy: NamedPolicy;
   readonly document: Document;
 }
 
-/** Parses `NAME.toml`; refused with every fault at once. */
+/** Parses `NAME.toml`. A refusal lists all faults. */
 export function parsePolicy(source: string | Uint8Array, file: string): Outcome<PolicyDocument> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);

@@ -8,7 +8,7 @@ const WINDOW_LEAST_MS = 1_000;
 const part = z.number().min(0).max(1, 'a part of the whole, from 0 to 1: write 0.995 for 99.5 %');
 
 const stage = z.strictObject({
-  /** In per cent. At 100 no incumbent would be left to compare with. */
+  /** A percentage. At 100, the incumbent would have no traffic to compare with. */
   share: z
     .number()
     .gt(0)
@@ -47,7 +47,7 @@ const rollout = z.strictObject({
   pass: pass.optional(),
 });
 
-/** The whole vocabulary of a policy, by top-level field. */
+/** The schema of a policy, by top-level field. */
 export const policyShape = {
   schema: z.literal('idunn.policy/v1'),
   trust: trustSchema.optional(),

@@ -8,7 +8,10 @@ import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PolicyDocument } from './policy.ts';
 
-/** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
+/**
+ * The unit of traffic that a share divides. `none`: the candidate gets no traffic before its handover, and waits for an
+ * operator.
+ */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
 
 /**
@@ -65,7 +68,7 @@ function lacksPort(plan: AnyPlan, replicas: number): boolean {
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>
   health.kind === 'idunn' && health.readsBeforeGrant === true && route?.protocol === 'http';
 
-/** Both answer on one route in one protocol, from the same state. */
+/** Whether both plans serve the same route and protocol, from the same state. */
 function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
   if (isStaticPlan(incumbent)) return false;
   const side = ({ route, state }: Plan): string =>

@@ -3,13 +3,13 @@ import type { ContractDocument } from '../contracts/documents.ts';
 
 export interface ContractVerdict {
   readonly verdict: 'compatible' | 'breaking' | 'unknown';
-  /** Why it is unknown; else empty. */
+  /** Why the verdict is unknown. Empty otherwise. */
   readonly because: string;
   /** The last lines that the checker wrote. */
   readonly words: readonly string[];
 }
 
-/** One verdict for each document that differs, by its id; `pair` names exactly those documents. */
+/** One verdict for each changed document, by id. `pair` identifies exactly those documents. */
 export interface ContractComparison {
   readonly pair: Digest;
   readonly verdicts: readonly (ContractVerdict & { readonly id: string })[];

@@ -3,17 +3,17 @@ import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
 
-/** Looks at the machine for planning; it only reads. */
+/** Inspects the machine for planning. It changes nothing. */
 export interface HostPort {
   look(questions: HostQuestions): Promise<HostFacts>;
 }
 
-/** What planning asks of a machine with an agent. Each call throws while that machine is silent. */
+/** What planning needs from a machine with an agent. Each call throws while that machine is silent. */
 export interface OtherMachine {
   readonly host: HostPort;
-  /** As its agent said last. */
+  /** As the agent last reported. */
   canGate(): boolean;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
-  /** Whether the agent reads all of the plan, and its owner grants all of it. */
+  /** Whether the agent understands the whole plan, and the machine's owner grants all of it. */
   accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;
 }

@@ -4,6 +4,6 @@ import type { StageId } from './source-port.ts';
 
 /** Fetches pinned inputs once and places verified copies of them. */
 export interface InputPort {
-  /** Puts the input's bytes, read-only and verified, into the stage; fetched only when they are not kept yet. */
+  /** Puts a verified, read-only copy of the input into the stage. Fetches it only if it is not cached. */
   place(input: PinnedInput, stage: StageId, signal: AbortSignal): Promise<Outcome<{ readonly fetched: boolean }>>;
 }

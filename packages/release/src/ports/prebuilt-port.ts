@@ -10,16 +10,16 @@ export interface PrebuiltRequest {
   readonly stage: StageId;
 }
 
-/** Brings what somebody else built into a stage, where each artifact lies in the tree under its id. */
+/** Brings externally built artifacts into a stage. Each is stored in the tree under its id. */
 export interface PrebuiltPort {
-  /** Puts the uploaded or downloaded file into the stage, verified, unless it is there. */
+  /** Puts the uploaded or downloaded file into the stage and verifies it, unless it is already there. */
   fetch(request: PrebuiltRequest, signal: AbortSignal): Promise<Outcome<'fetched'>>;
-  /** Makes the artifact of the fetched file. */
+  /** Unpacks the fetched file into the artifact. */
   unpack(request: PrebuiltRequest, signal: AbortSignal): Promise<Outcome<'unpacked'>>;
-  /** Takes the artifact from a release that was made of the same file. */
+  /** Copies the artifact from a release that was made from the same file. */
   copy(request: PrebuiltRequest, release: SealedRelease): Promise<Outcome<'copied'>>;
   /** Deletes the uploads of a plan, which its release now holds. */
   forget(plan: AnyPlan): Promise<void>;
-  /** Deletes the uploads that no deployment came for. */
+  /** Deletes the uploads that no deployment used. */
   sweep(): Promise<void>;
 }

@@ -1,7 +1,10 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { OciDescriptor } from '../package/manifest.ts';
 
-/** A blob on its way. `at` hears how many of its bytes have arrived, and how many have just crossed the network. */
+/**
+ * A blob transfer. `at` is called with the total bytes that have arrived, and the bytes just transferred over the
+ * network.
+ */
 export interface BlobTransfer {
   readonly blob: OciDescriptor;
   readonly file: string;
@@ -10,14 +13,14 @@ export interface BlobTransfer {
 
 /** One repository of an OCI registry. Every call can be repeated, and a repeated transfer resumes. */
 export interface RegistryPort {
-  /** By tag or digest. Bytes that lack the digest that was asked for are refused. */
+  /** Fetches a manifest by tag or digest. Bytes that do not match the requested digest are refused. */
   manifest(reference: string): Promise<Outcome<Uint8Array>>;
   /** The manifests that the registry lists as referring to `subject`. */
   referrers(subject: Digest): Promise<Outcome<readonly Digest[]>>;
-  /** `file` comes to exist only with the blob's digest. */
+  /** `file` is created only if its content matches the blob's digest. */
   download(transfer: BlobTransfer): Promise<Outcome<void>>;
   upload(transfer: BlobTransfer): Promise<Outcome<void>>;
-  /** A manifest with a `subject` is listed among that one's referrers afterwards. */
+  /** A manifest with a `subject` is then listed among that subject's referrers. */
   putManifest(reference: string, bytes: Uint8Array): Promise<Outcome<void>>;
 }
 

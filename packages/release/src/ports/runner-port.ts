@@ -8,14 +8,14 @@ export interface RunRequest {
   readonly stage: StageId;
   readonly step: PlannedStep;
   readonly grant: RunnerGrant;
-  /** That of the plan: an engine reuses no layer from before it. */
+  /** The plan's `cacheClearedBy`. A container engine reuses no layer from before it. */
   readonly cacheClearedBy?: string | undefined;
 }
 
 export interface RunReport {
   readonly durationMs: number;
   readonly outputBytes: number;
-  /** Places outside that the step connected to, each `host:port` once, in order of name. */
+  /** The external destinations that the step connected to, as unique `host:port` values sorted by name. */
   readonly contacted: readonly string[];
   /** The images that a Dockerfile was built from, each `REPOSITORY@sha256:…`. */
   readonly images?: readonly string[];
@@ -26,7 +26,7 @@ export interface RunReport {
  * whose detail holds `exit`, `signal`, `lastLines` and `log` (the output's file).
  */
 export interface RunnerPort {
-  /** Ends whatever a run that died with its daemon left in the stage. */
+  /** Kills any processes left in the stage by a run whose daemon crashed. */
   endAll(stage: StageId): Promise<void>;
   run(request: RunRequest, signal: AbortSignal, line: (text: string) => void): Promise<Outcome<RunReport>>;
 }

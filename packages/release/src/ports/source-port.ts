@@ -5,12 +5,12 @@ export interface SourceRequest {
   readonly target: string;
   readonly origin: string;
   readonly ref: string;
-  /** Whether a wanted commit that was pushed is taken from there, and the origin not asked. */
+  /** Whether a requested commit that was pushed is taken from the pushed commits, without contacting the origin. */
   readonly push?: boolean;
   readonly selection: SourceFacts['selection'];
-  /** The full id of the commit that is wanted; `null` for the newest of the ref. */
+  /** The full id of the requested commit. `null` means the newest commit of the ref. */
   readonly commit: string | null;
-  /** By whose word the commit was selected; goes into the facts as it is. */
+  /** The authorization that selected the commit. It is copied into the facts unchanged. */
   readonly authorization: SourceFacts['authorization'];
   readonly minimumRevision: string;
   readonly recipePath: string;
@@ -18,11 +18,11 @@ export interface SourceRequest {
   readonly fallbackRecipe?: string;
   /** The submodules that may be fetched: whole path, origin, and the ref that must contain the recorded commit. */
   readonly submodules: readonly { readonly path: string; readonly origin: string; readonly ref: string }[];
-  /** Whether files that stand for others in large-file storage are staged as they are. */
+  /** Whether Git LFS pointer files are staged as they are. */
   readonly lfsPointers: 'refuse' | 'keep';
-  /** Links that lead outside the tree are left out of the stage. Absent: they are refused. */
+  /** Links that point outside the tree are omitted from the stage. If unset, they are refused. */
   readonly outsideLinks?: 'omit';
-  /** Whether names of one directory may differ by case, composition or invisible code points alone. */
+  /** Whether names in one directory may differ only by case, Unicode normalization or invisible code points. */
   readonly collidingNames: 'refuse' | 'keep';
 }
 
@@ -30,7 +30,7 @@ export interface ResolvedSource {
   readonly facts: SourceFacts;
   /** The recipe's exact bytes in base64, of the commit that the facts name. */
   readonly recipe: string;
-  /** How long a network was waited for; 0 for a source on this machine. */
+  /** The time spent waiting for the network. 0 for a source on this machine. */
   readonly fetchMs: number;
 }
 
@@ -39,8 +39,8 @@ export interface SourcePort {
   /** Fetches the ref, proves the facts and reads the recipe. Refused unless everything is proven. */
   resolve(request: SourceRequest, signal: AbortSignal): Promise<Outcome<ResolvedSource>>;
   /**
-   * Copies the exact tree into the stage, which must not hold a tree yet, and verifies what is on disk against the
-   * facts. The answer is the digest of the verified tree.
+   * Copies the exact tree into the stage, which must not contain a tree yet, and verifies the files on disk against the
+   * facts. Returns the digest of the verified tree.
    */
   stage(target: string, facts: SourceFacts, stage: StageId, signal: AbortSignal): Promise<Outcome<Digest>>;
 }

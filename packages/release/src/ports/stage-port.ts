@@ -7,7 +7,7 @@ import type { StageId } from './source-port.ts';
 
 /** The authority-owned stages on this machine. */
 export interface StagePort {
-  /** An empty stage in place of whatever was there, after other stages of the target are thrown away. */
+  /** Discards the target's other stages, then creates an empty stage that replaces any existing one. */
   begin(target: string, stage: StageId, keep: ReadonlySet<StageId>): Promise<Outcome<'empty'>>;
   /**
    * The tree's digest when the stage holds exactly the tree of the facts and nothing was run in it; `null` otherwise.
@@ -15,7 +15,7 @@ export interface StagePort {
   verified(stage: StageId, facts: SourceFacts): Promise<Digest | null>;
   /** Marks a stage as holding exactly what materializing put there. */
   mark(stage: StageId): Promise<void>;
-  /** Marks a stage as about to be changed by steps: it is never taken for the exact tree again. */
+  /** Marks a stage as about to be changed by steps, so it is never again treated as the exact tree. */
   spoil(stage: StageId): Promise<void>;
   /** The digest of a regular file of the tree, reached without a link; `null` for anything else. */
   fileDigest(stage: StageId, path: string): Promise<Digest | null>;
@@ -37,13 +37,13 @@ export interface ReleaseStorePort {
     stage: StageId,
     specs: readonly ArtifactSpec[],
   ): Promise<Outcome<'installed'>>;
-  /** The completion record after every byte was compared with it (F13). */
+  /** Verifies every byte against the completion record, and returns the record (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
   /** As `ReleasePort.check`. */
   check(release: Digest, added?: AddedFiles): Promise<Outcome<ReleaseCheck>>;
   /** The completion record alone, unverified; `null` if there is none. */
   record?(release: Digest): Promise<SealedRelease | null>;
-  /** The release that was sealed under this plan, if it is remembered. */
+  /** The release that was sealed under this plan, if that is cached. */
   sealedUnder(plan: Digest): Promise<Digest | null>;
   remember(plan: Digest, release: Digest): Promise<void>;
   list(): Promise<readonly Digest[]>;

@@ -7,22 +7,22 @@ export interface CachedStep {
   readonly plan: AnyPlan;
   readonly step: PlannedStep & { readonly cache: StepCaching };
   readonly grant: RunnerGrant;
-  /** The stage of the build: the inputs are read from it, and the outputs put into it. */
+  /** The build's stage. Inputs are read from it, and outputs are written to it. */
   readonly stage: StageId;
 }
 
 /** One step with its inputs as they are now. */
 export interface StepLookup {
   readonly key: Digest;
-  /** Puts the kept outputs into the build's stage. Unless it answers `restored`, the stage is as it was. */
+  /** Copies the cached outputs into the build's stage. Unless it returns `restored`, the stage is unchanged. */
   restore(): Promise<Outcome<'restored' | 'absent' | 'damaged'>>;
   /** Puts the inputs, and nothing else, into an empty stage for the step to run in. */
   prepare(apart: StageId): Promise<Outcome<'prepared'>>;
-  /** Keeps what the step left there. Answers its size in bytes. */
+  /** Caches what the step left in that stage. Returns its size in bytes. */
   keep(apart: StageId): Promise<Outcome<number>>;
 }
 
-/** The results of cached steps, by target. One call for a target at a time. */
+/** The results of cached steps, by target. Only one call per target may run at a time. */
 export interface StepCachePort {
   /** `bypassed` says why the step must run as an ordinary one in this tree. */
   look(cached: CachedStep): Promise<Outcome<StepLookup | { readonly bypassed: string }>>;

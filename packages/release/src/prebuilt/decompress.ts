@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 
-/** Why a file cannot become an artifact, in words that follow its name. */
+/** Why a file cannot become an artifact. The message is written to follow the file's name. */
 export class Unusable extends Error {
   readonly code: 'prebuilt-unusable' | 'prebuilt-too-large';
   constructor(why: string, code: Unusable['code'] = 'prebuilt-unusable') {
@@ -15,7 +15,7 @@ export class Unusable extends Error {
 export const tooLarge = (limitBytes: number): Unusable =>
   new Unusable(`is larger than ${limitBytes} bytes when it is unpacked`, 'prebuilt-too-large');
 
-/** By the first bytes in hexadecimal: a name says nothing after an upload. */
+/** Detected by the first bytes, in hexadecimal, because an upload has no meaningful file name. */
 const PACKINGS = {
   gzip: /^1f8b/,
   zstd: /^(?:28b52ffd|5.2a4d18)/,
@@ -32,7 +32,9 @@ export async function packingOf(file: string): Promise<Packing> {
   return (Object.keys(PACKINGS) as (keyof typeof PACKINGS)[]).find((name) => PACKINGS[name].test(first)) ?? 'none';
 }
 
-/** The bytes of a file, decompressed if it is gzip or zstd. It throws past the limit, so a small file fills no disk. */
+/**
+ * The bytes of a file, decompressed if it is gzip or zstd. Throws past the limit, so a small file cannot fill the disk.
+ */
 export async function* contentOf(file: string, packing: Packing, limitBytes: number): AsyncGenerator<Buffer> {
   const read = createReadStream(file);
   const decoder = packing === 'gzip' ? createGunzip() : packing === 'zstd' ? createZstdDecompress() : null;

@@ -16,7 +16,7 @@ export interface PrebuiltOptions {
   readonly directories: Pick<Directories, 'cache' | 'releases'>;
   readonly stages: string;
   readonly clock: Clock;
-  /** Certificates to trust in place of the system's, in PEM. */
+  /** PEM certificates to trust instead of the system's. */
   readonly ca: string | undefined;
 }
 
@@ -24,7 +24,7 @@ export function createPrebuiltFiles({ directories, stages, clock, ca }: Prebuilt
   const { cache, releases } = directories;
   async function placesOf({ artifact, stage }: PrebuiltRequest): Promise<{ file: string; to: string }> {
     const { tree, temporary } = stagePaths(stages, stage);
-    // A death may have left the stage half made.
+    // A crash may have left the stage incomplete.
     for (const path of [tree, temporary]) await mkdir(path, { recursive: true, mode: 0o700 });
     return { file: join(temporary, artifact.id), to: join(tree, artifact.id) };
   }
@@ -50,7 +50,7 @@ export function createPrebuiltFiles({ directories, stages, clock, ca }: Prebuilt
       const { plan, artifact } = request;
       const spec = plan.artifacts.find(({ id }) => id === artifact.id);
       if (spec === undefined) throw new TypeError(`the plan has no artifact ${artifact.id}`);
-      // Most fleets never need tar in the daemon's memory.
+      // Loaded lazily, because most fleets never need tar in the daemon's memory.
       const { unpack } = await import('./unpack.ts');
       const programs = programsIn(plan, spec.id);
       return unpack({ spec, programs, ...(await placesOf(request)), limitBytes: limitOf(plan) }, signal);
@@ -83,7 +83,10 @@ const programsIn = (plan: AnyPlan, id: string): readonly string[] =>
     .flatMap(({ program }) => (program.kind === 'image' ? [] : [program.kind === 'artifact' ? program : program.entry]))
     .flatMap(({ artifact, path }) => (artifact === id ? path : []));
 
-/** A download refuses in the words of a pinned input, whose remedies are in the recipe. */
+/**
+ * Rewords a download's refusal for an artifact. The original text is for pinned inputs, whose remedies refer to the
+ * recipe.
+ */
 function ofArtifact(why: Refusal): Refusal {
   const reason = why.reason.replace(/^Input/, 'Artifact').replace('the recipe pins', 'the request names');
   if (why.code === 'input-too-large') return refusal('prebuilt-too-large', reason);

@@ -12,15 +12,15 @@ export interface Unpacking {
   /** The paths in the artifact of the programs that are started from it. */
   readonly programs: readonly string[];
   readonly file: string;
-  /** Where the artifact is to be; its directory exists. */
+  /** The artifact's destination path. Its parent directory exists. */
   readonly to: string;
   readonly limitBytes: number;
 }
 
-/** What tar adds to the files' own bytes, at most: headers, long names and padding. */
+/** The most that tar adds to the files' own bytes: headers, long names and padding. */
 const HEADERS_BYTES = ENTRIES_LIMIT * 2_048;
 
-/** Makes an artifact of a file that somebody else built. It can be repeated. */
+/** Turns an externally built file into an artifact. It can be repeated. */
 export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise<Outcome<'unpacked'>> {
   const { spec, to } = unpacking;
   const draft = `${to}.draft`;
@@ -28,7 +28,7 @@ export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise
   await removeTree(draft);
   try {
     await rename(await unpackInto(draft, unpacking, signal), to);
-    // A download has no mode, and CI systems lose it between jobs.
+    // A download has no file mode, and CI systems lose the mode between jobs.
     if (spec.kind === 'file') await chmod(to, 0o700);
     return ok('unpacked');
   } catch (error) {
@@ -40,10 +40,10 @@ export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise
   }
 }
 
-/** Answers where the artifact is: the draft, or something in it. */
+/** Returns the artifact's path: the draft, or something inside it. */
 async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSignal): Promise<string> {
   const { spec, programs, file, limitBytes } = unpacking;
-  // A file that is never started is data, and its program may want it packed.
+  // A file that is never executed is data, and its program may expect it to stay packed.
   const isData = spec.kind === 'file' && programs.length === 0;
   const packing = isData ? 'none' : await packingOf(file);
   const content = (moreBytes: number): AsyncIterable<Buffer> => contentOf(file, packing, limitBytes + moreBytes);
@@ -60,7 +60,7 @@ async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSign
   return draft;
 }
 
-/** Release archives hold a licence and a readme beside the program. */
+/** Release archives contain a licence and a readme next to the program. */
 function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: ArtifactSpec): string {
   const files = [...entries].flatMap(([path, entry]) => (entry.kind === 'file' ? { path, ...entry } : []));
   const named = files.filter(({ path }) => basename(path) === basename(wanted));
@@ -69,7 +69,7 @@ function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: Art
   throw new Unusable(`is an archive with neither one file named ${basename(wanted)} nor just one executable`);
 }
 
-/** `tar -c dist` and `npm pack` put one directory around everything; `tar -C dist -c .` does not. */
+/** `tar -c dist` and `npm pack` wrap everything in one directory. `tar -C dist -c .` does not. */
 function topOf(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
   const [first, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
   if (first === undefined) throw new Unusable('is an empty archive');

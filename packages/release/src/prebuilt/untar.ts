@@ -13,13 +13,13 @@ export type Unpacked =
   | { readonly kind: 'file'; readonly bytes: number; readonly executable: boolean }
   | { readonly kind: 'link'; readonly target: string };
 
-/** What macOS adds to an archive, and a work tree's history, which may hold the credentials of a CI job. */
+/** Skipped entries: files that macOS adds to an archive, and `.git`, which may contain a CI job's credentials. */
 const LEFT_OUT = /(?:^|\/)(?:(?:__MACOSX|\.git)(?:\/|$)|(?:\._[^/]*|\.DS_Store)$)/;
 const LINK_LIMIT_BYTES = 4_095;
 
 /**
- * Unpacks a tar archive into a new directory, and answers its entries by path. Only names, contents, links and the
- * executable bit are taken. Links are made last, so nothing is ever written through one.
+ * Unpacks a tar archive into a new directory, and returns its entries by path. Only names, contents, links and the
+ * executable bit are kept. Links are created last, so nothing is ever written through one.
  */
 export async function untar(
   content: AsyncIterable<Buffer>,
@@ -51,7 +51,7 @@ export async function untar(
     await directory(dirname(path));
     const entry = entryOf(header, made);
     spend(entry.kind === 'file' ? entry.bytes : 0);
-    // As with tar itself, the later of two entries of one name counts.
+    // As in tar itself, the later of two entries with the same name wins.
     const earlier = made.get(path)?.kind;
     if (earlier === 'directory') throw new Unusable(`holds ${path} both as a directory and as a file or link`);
     const to = join(top, path);
@@ -76,7 +76,9 @@ export async function untar(
   return made;
 }
 
-/** tar ends an archive with zeros. One that breaks off between two entries is well-formed, but lacks files. */
+/**
+ * Checks for the zeros that end a tar archive. An archive truncated between two entries would parse, but lack files.
+ */
 async function* whole(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let last = Buffer.alloc(0);
   for await (const chunk of content) {
@@ -86,7 +88,7 @@ async function* whole(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   if (last.some((byte) => byte !== 0)) throw new Unusable('is a damaged tar archive: it is cut off');
 }
 
-/** An entry's path below the top; `null` for the top itself and for what is left out. */
+/** An entry's path relative to the root. `null` for the root itself and for skipped entries. */
 function pathOf(name: string): string | null {
   const path = name
     .split('/')

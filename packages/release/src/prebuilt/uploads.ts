@@ -13,7 +13,7 @@ import { orDiskRefusal } from '../service/work.ts';
 const KEPT_MS = 7 * 24 * HOUR_MS;
 /** A partial upload that nobody has written to for this long was left by a crash. */
 const PARTIAL_KEPT_MS = HOUR_MS;
-/** Of one target, the newest are kept: so many files, and so many times its `max_bytes`. */
+/** Per target, the newest uploads are kept, up to this many files and this multiple of its `max_bytes`. */
 const KEPT = { files: 64, times: 4 };
 
 export const uploadsDirectory = (cache: string, target = '.'): string => join(cache, 'prebuilt', target);
@@ -89,7 +89,7 @@ export async function forgetUploads(cache: string, { target, prebuilt }: AnyPlan
   for (const { sha256 } of prebuilt?.artifacts ?? []) await rm(uploadedFile(cache, target, sha256), { force: true });
 }
 
-/** Deletes the uploads of every target that no deployment came for. */
+/** Deletes every target's uploads that no deployment used. */
 export async function sweepUploads(cache: string, nowMs: number): Promise<void> {
   for (const target of (await readdir(uploadsDirectory(cache)).catch(absentAsNull)) ?? []) {
     await sweep(uploadsDirectory(cache, target), nowMs, Infinity);

@@ -9,7 +9,7 @@ import { haproxyRules } from './haproxy.ts';
 import { nginxRules } from './nginx.ts';
 import type { BoundRoute, ProxyRules } from './rules.ts';
 
-/** `null`: the built-in router carries the route. */
+/** Returns `null` if the built-in router serves the route. */
 export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
   ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
 

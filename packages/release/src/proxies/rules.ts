@@ -12,12 +12,12 @@ export interface ProxyRules {
   readonly needsSecondPort: boolean;
   /** In a region it passes requests to the router, and cannot pass h2c. */
   readonly lacksH2cInRegion?: true;
-  /** Asked only for a route of which nothing is unmet. */
+  /** Called only for a route with no unmet fields. */
   contract(route: BoundRoute): ProxyContract;
 }
 
 const ip = z.union([z.ipv4(), z.ipv6()]);
 
-/** A host goes into the proxy's configuration as it is written. */
+/** A host is written into the proxy's configuration verbatim. */
 export const unlessIp = (host: string | undefined): string | false =>
   host !== undefined && !ip.safeParse(host).success && 'it needs an IP address';

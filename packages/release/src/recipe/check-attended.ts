@@ -5,7 +5,7 @@ import type { Recipe, RecipeShape } from './schema.ts';
 
 type AttendedHealth = Exclude<NonNullable<Recipe['health']>, { kind: 'idunn' }>;
 
-/** What must hold of a program that is attended: how it is looked at, and how its route is seen to serve. */
+/** Checks an attended program's recipe: how it is probed, and how its route is confirmed to serve. */
 export function checkAttended(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   const { health, service } = recipe;
   if (health === undefined || health.kind === 'idunn') return [];
@@ -19,7 +19,7 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
   ];
 }
 
-/** Two whole turns fit into the freshness, so that one lost reading makes nothing stale. */
+/** Two full probe cycles must fit into the freshness period, so one lost reading does not make the presence stale. */
 function checkPace(
   document: Document,
   { freshness_ms, interval_ms, timeout_ms }: AttendedHealth,
@@ -47,7 +47,7 @@ function checkEndpoint(
   return faults;
 }
 
-/** The route of an HTTP service is seen to serve by one GET through it, which must answer 2xx. */
+/** An HTTP service's route is confirmed by one GET through it, which must return 2xx. */
 function checkRoute(
   document: Document,
   health: AttendedHealth,
@@ -55,7 +55,7 @@ function checkRoute(
 ): readonly ConfigFault[] {
   const takesRequests = service.protocol === 'http' || service.protocol === 'h2c';
   if (!service.routed || !takesRequests || health.route_path !== undefined) return [];
-  // A gRPC server has no page: any answer of its own shows that the route serves it.
+  // A gRPC server has no page. Any response from it shows that the route works.
   if (service.protocol === 'h2c' && health.kind !== 'http') return [];
   const serves =
     health.kind === 'http' && health.method !== 'POST' && health.status.some((status) => status >= 200 && status < 300);
@@ -66,7 +66,7 @@ function checkRoute(
   return [faultAt(document, ['health'], 'missing-field', message, document.place(['service', 'routed']))];
 }
 
-/** A command of the recipe starts nothing that the service itself could not start (I11). */
+/** A probe command may start only what the service itself could start (I11). */
 function checkCommand(
   document: Document,
   { argv: [program] }: Extract<AttendedHealth, { kind: 'command' }>,
@@ -83,7 +83,10 @@ function checkCommand(
   return [faultAt(document, ['health', 'argv', 0], 'invalid-value', message)];
 }
 
-/** I1: the end of the program's tree is its fence, and a command that is a process outside of it could write on. */
+/**
+ * I1: the fence is the exit of the program's process tree. A probe command runs outside that tree and could keep
+ * writing.
+ */
 function checkCommandBesideState(document: Document, { kind }: AttendedHealth): readonly ConfigFault[] {
   if (kind !== 'command' || !Object.hasOwn(document.value, 'state')) return [];
   const message = 'command probes of a program with state: not yet supported';

@@ -5,7 +5,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { slotsOf } from '../configuration/slots.ts';
 import type { RecipeShape } from './schema.ts';
 
-/** `[[contract]]` and `[[compiled]]` name what the artifacts can hold. */
+/** Checks that `[[contract]]` and `[[compiled]]` refer to files that the artifacts can contain. */
 export function checkDocuments(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   const { contract = [], compiled = [], artifact: artifacts, service } = recipe;
   if (artifacts === undefined) return [];

@@ -11,7 +11,7 @@ const TAKEN = [
   ['artifact', IMAGE_ARTIFACT],
 ] as const;
 
-/** A service is a packaged program or an image, and has only the fields of the one that it is. */
+/** A service is either a packaged program or an image, and may have only the fields of its kind. */
 export function checkImage(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   const { service, artifact, state, health } = recipe;
   if (service === undefined) return [];

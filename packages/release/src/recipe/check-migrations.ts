@@ -3,7 +3,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { RecipeShape } from './schema.ts';
 
-/** From every schema there is one way at most, and it ends at the schema that the build writes. */
+/** Each schema has at most one migration path, and it must end at the schema that the build writes. */
 export function checkMigrations(document: Document, { migration = [], state }: Sections<RecipeShape>): ConfigFault[] {
   if (migration.length > 0 && !Object.hasOwn(document.value, 'state')) {
     return [faultAt(document, ['migration', 0], 'missing-field', '[state] is missing: a migration needs one')];

@@ -11,7 +11,7 @@ interface AskedPath {
   readonly path: string;
 }
 
-/** Every scratch path and every mount of a store, with where it stands in the file. */
+/** Every scratch path and store mount, with its location in the file. */
 export const writableAsked = ({ service, state }: Pick<Asking, 'service' | 'state'>): readonly AskedPath[] => [
   ...(service?.scratch ?? []).map((path, index) => ({ at: ['service', 'scratch', index], path })),
   ...(state?.store ?? []).flatMap(({ mount }, index) =>
@@ -41,7 +41,7 @@ function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: Asking): 
   }
   const other = earlier.find((one) => holds(one.path, path) || holds(path, one.path));
   if (other !== undefined) return `"${path}" overlaps "${other.path}" of ${fieldName(other.at)}; keep the outer one`;
-  // I2: no program starts from a file that could be written.
+  // I2: no program may start from a writable file.
   const started = programsAsked(recipe)
     .flatMap((one) => [one, { ...one.becomes, artifact: one.becomes?.artifact ?? one.artifact }])
     .flatMap((one) => (one.artifact === service?.artifact ? (one.path ?? []) : []));

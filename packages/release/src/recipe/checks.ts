@@ -12,7 +12,9 @@ import { checkStatic } from './check-static.ts';
 import { checkWritable } from './check-writable.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
-/** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
+/**
+ * Checks the constraints between fields. Fields that are themselves invalid are skipped, so no fault is reported twice.
+ */
 export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   return [
     ...duplicates(document, ['external_input'], recipe.external_input),
@@ -39,7 +41,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
   ];
 }
 
-/** Every entry of a list after the first with the same value is a fault that shows both lines. */
+/** Reports each list entry that repeats an earlier value, with a fault that shows both lines. */
 export function duplicates<Key extends string = 'id'>(
   document: Document,
   list: Path,
@@ -60,7 +62,7 @@ export function duplicates<Key extends string = 'id'>(
   });
 }
 
-/** A job and a process of one name would share a log, and be taken for each other. */
+/** A job and a process with the same name would share a log and be confused with each other. */
 function checkJobNames(document: Document, { job = [], process = [] }: Sections<RecipeShape>): ConfigFault[] {
   return job.flatMap(({ id }, index) => {
     const other = process.findIndex((one) => one.id === id);
@@ -193,7 +195,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
   ];
 }
 
-/** What a slot needs and does not find, in words; `null` when it can be filled. */
+/** Describes what a slot needs but lacks. Returns `null` if the slot can be filled. */
 export function slotNeeds(
   slot: string,
   declared: {

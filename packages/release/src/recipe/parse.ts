@@ -7,7 +7,7 @@ import { checkRecipe } from './checks.ts';
 import { type Recipe, type RecipeShape, recipeShape } from './schema.ts';
 import { unsupportedInRecipe } from './unsupported.ts';
 
-/** A valid recipe, with the file it came from for faults that show up later. */
+/** A valid recipe, with its source file for reporting faults that are found later. */
 export interface RecipeDocument {
   readonly recipe: Recipe;
   readonly document: Document;
@@ -15,7 +15,7 @@ export interface RecipeDocument {
   readonly digest: Digest;
 }
 
-/** Parses a recipe; refused with every fault at once. `file` is the name that faults show. */
+/** Parses a recipe. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseRecipe(source: string | Uint8Array, file: string): Outcome<RecipeDocument> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);

@@ -28,12 +28,12 @@ const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
 const list = <T extends z.ZodType>(item: T) => z.array(item).max(LIST_LIMIT).default([]);
 
-/** A runner profile as the recipe requests it; the binding says which runner stands behind it. */
+/** A runner profile as the recipe requests it. The binding chooses the runner that implements it. */
 const runner = z.strictObject({
   programs: z.array(program).max(LIST_LIMIT).min(1),
   environment: list(environmentName),
   network: id.optional(),
-  /** The file that pins what the steps fetch; demanded with a network. */
+  /** The file that pins what the steps fetch. Required if there is a network. */
   lockfile: relativePath.optional(),
 });
 
@@ -63,7 +63,9 @@ const artifact = z.strictObject({ id, path: relativePathOrRoot, kind: z.enum(['f
 const packaged = {
   path: relativePath.optional(),
   interpreter: program.optional(),
-  /** What the interpreter is told in place of the packaged file's path: `python3 -m MODULE`, a class of Java's. */
+  /**
+   * Passed to the interpreter instead of the packaged file's path: the module in `python3 -m MODULE`, or a Java class.
+   */
   module: word.min(1).optional(),
 };
 
@@ -84,14 +86,14 @@ const writablePath = z
 
 /** The id of the step that builds a Dockerfile, and of its runner in the binding. */
 export const DOCKERFILE = 'dockerfile';
-/** The artifact that this step makes. */
+/** The artifact that the Dockerfile step produces. */
 export const IMAGE_ARTIFACT = 'image';
 
-/** Both paths begin at the top of the source tree. */
+/** Both paths are relative to the root of the source tree. */
 const dockerfile = z.strictObject({
   dockerfile: relativePath,
   context: relativePathOrRoot.default('.'),
-  /** By default the last one. */
+  /** Defaults to the last stage. */
   stage: word.min(1).optional(),
   args: z.record(environmentName, word).default({}),
   /** The program cannot write to the image's directories. */
@@ -104,49 +106,53 @@ export function dockerfileOf({ service }: Partial<Pick<Recipe, 'service'>>): z.i
   return typeof service?.image === 'object' && 'dockerfile' in service.image ? service.image : undefined;
 }
 
-/** Whether Idunn reaches the program through a Unix socket: its own, or the one that leads to its fixed port. */
+/**
+ * Whether Idunn reaches the program through a Unix socket: the program's own, or one that forwards to its fixed port.
+ */
 export const hasSocket = (asked: Recipe['service']): boolean => asked?.socket === true || asked?.port !== undefined;
 
-/** The launch contract: what is started and with which words; every grant in it comes from the binding. */
+/**
+ * The launch contract: which program is started, and with which arguments. Every grant in it comes from the binding.
+ */
 const service = z.strictObject({
-  /** Empty only beside `image`. */
+  /** Empty only if `image` is set. */
   artifact: id.optional().transform((name) => name ?? ''),
   image: z.union([imageReference, z.strictObject({ artifact: id }), dockerfile], IMAGE_FORMS).optional(),
   entrypoint: z.array(word).min(1).max(1_024).optional(),
   scratch: z.array(writablePath).max(64).optional(),
   ...packaged,
-  /** The interpreter's own words, before the packaged file. */
+  /** The interpreter's own arguments, which come before the packaged file. */
   interpreter_args: z.array(launchWord).max(1_024).optional(),
-  /** What a start script turns into by `exec`; in the artifact of the service unless it names another. */
+  /** The program that a start script runs with `exec`. It is in the service's artifact unless it names another. */
   becomes: z.strictObject({ artifact: id.optional(), ...packaged }).optional(),
   args: z.array(launchWord).max(1_024).default([]),
-  /** The working directory in the artifact, also of further processes and jobs that are in it. */
+  /** The working directory in the artifact. It also applies to additional processes and jobs in that artifact. */
   cwd: relativePath.optional(),
   required_environment: list(environmentName),
   secrets: list(secretName),
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
   /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
   socket: z.boolean().optional(),
-  /** The fixed port of an image, in a network of the container's own. */
+  /** The fixed port of an image, in the container's own network. */
   port: port.optional(),
   routed: z.boolean().default(false),
-  /** A directory of the service's artifact with the pages that the router gives in the service's place. */
+  /** A directory of the service's artifact with error pages that the router serves on the service's behalf. */
   error_pages: relativePathOrRoot.optional(),
 });
 
-/** A further process beside the service's own, with its environment and secrets. */
+/** An additional process that runs alongside the service, with the service's environment and secrets. */
 const companion = service
   .pick({ path: true, interpreter: true, module: true, interpreter_args: true, becomes: true, args: true })
   .extend({
     id: id.refine((name) => name !== 'main', '"main" is the name of the process of [service]'),
-    /** By default that of the service. */
+    /** Defaults to the service's artifact. */
     artifact: id.optional(),
     settle_ms: durationMs(30_000).default(1_000),
     rehearse: z.boolean().default(true),
   });
 const COMPANION_LIMIT = 16;
 
-/** A program that runs at the times of a schedule, inside the service's activation. */
+/** A program that runs on a schedule, inside the service's activation. */
 const job = companion.omit({ becomes: true, settle_ms: true, rehearse: true }).extend({
   schedule: cronExpression,
   time_zone: timeZone,
@@ -161,7 +167,7 @@ const attended = {
   interval_ms: durationMs(HOUR_MS).default(5_000),
   timeout_ms: durationMs(HOUR_MS).default(2_000),
   successes: positive(100).default(1),
-  // F11: one bad reading is no verdict.
+  // F11: a single bad reading is not a verdict.
   failures: z.int().min(2).max(100).default(3),
   route_path: urlPath().optional(),
 };
@@ -179,7 +185,7 @@ const health = z.discriminatedUnion('kind', [
     method: z.enum(['GET', 'HEAD', 'POST']).default('GET'),
     status: z.array(httpStatus).min(1).max(LIST_LIMIT).default([200]),
     body: z.string().min(1).max(1_024).optional(),
-    /** The host that the program is asked under; by default a name of the route. */
+    /** The Host header of the probe. Defaults to one of the route's names. */
     host: hostName.optional(),
     ...attended,
   }),
@@ -241,13 +247,13 @@ const dependency = z.strictObject({
   kind: z.enum(DEPENDENCY_KINDS),
   capability: contractName,
   schema: contractName,
-  /** Names a provider only where its identity itself is the contract. */
+  /** Set this only if the provider's identity is itself part of the contract. */
   provider: target.optional(),
 });
 
 const ordering = z.strictObject({ after: list(target), before: list(target) });
 
-/** The least that the service needs; the binding's limits are held against it. */
+/** The minimum resources that the service needs. The binding's limits are checked against them. */
 const capacity = z.strictObject({
   memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   processes: positive(1_000_000).optional(),
@@ -256,7 +262,7 @@ const capacity = z.strictObject({
   disk_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
 });
 
-/** The whole vocabulary of a recipe, by top-level field. */
+/** The schema of a recipe, by top-level field. */
 export const recipeShape = {
   schema: z.literal('idunn.recipe/v1'),
   target,
@@ -284,7 +290,7 @@ export const recipeShape = {
 export type RecipeShape = typeof recipeShape;
 export type Recipe = { readonly [K in keyof RecipeShape]: z.infer<RecipeShape[K]> };
 
-/** Every program that the recipe names, the service's first, with where it stands in the file. */
+/** Every program that the recipe names, with its location in the file. The service's program comes first. */
 export function programsAsked({
   service,
   ...lists

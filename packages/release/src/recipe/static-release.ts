@@ -3,7 +3,7 @@ import { id, relativePath } from '../configuration/fields.ts';
 
 const LIST_LIMIT = 64;
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]{1,128}$/;
-/** These frame an answer or validate its bytes, or speak to the router. */
+/** Headers that frame a response, validate its bytes, or are meant for the router. */
 const OWN_HEADERS = [
   /^(?:connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade)$/i,
   /^(?:accept-ranges|content-range|etag|last-modified)$/i,

@@ -1,6 +1,6 @@
 /**
- * Schedules of other tools. Each is refused by name, with the cron expression that means the same where there is one.
- * An expression that has one meaning here and in every tool that takes it is no other dialect.
+ * Schedule dialects of other tools. Each is refused by name, with the equivalent cron expression if there is one. An
+ * expression that means the same here and in every tool that accepts it does not count as another dialect.
  */
 
 const FIELDS = 'minute, hour, day, month, weekday';
@@ -27,7 +27,7 @@ const SYSTEMD_WORDS: Readonly<Record<string, string>> = {
 const ON_CALENDAR = /^(?:([a-z,.-]+) )?(?:(?:(\S+)-)?([^\s-]+)-([^\s-]+) )?([^\s:]+):([^\s:]+)(?::([^\s:]+))?( \S+)?$/i;
 const INTERVAL = /^(?:rate\(|@every )(?:(\d+) ?(m|minutes?|h|hours?|days?)\)?$)?/;
 
-/** What another tool's schedule is, and the five fields that mean the same. */
+/** A description of another tool's schedule, and the equivalent five cron fields. */
 export interface Dialect {
   readonly what: string;
   readonly cron: string | null;
@@ -88,7 +88,7 @@ function aws(fields: readonly string[]): Dialect {
   return withSeconds('this is a schedule as AWS has them, whose sixth field is the year', ['0', ...fields], weekdays);
 }
 
-/** Sunday is 1. A number after `/` or `#` is no weekday, and `L` alone is Saturday. */
+/** Converts weekdays that count Sunday as 1. A number after `/` or `#` is not a weekday, and `L` alone is Saturday. */
 const fromOne = (field: string): string =>
   field
     .replace(/^L$/, '7')
@@ -117,7 +117,7 @@ function interval(schedule: string): Dialect | null {
   return { what, cron: unit === 'd' && count === 1 ? '0 0 * * *' : null };
 }
 
-/** systemd.time(7). There a date and a weekday must both match. */
+/** See systemd.time(7). In that format, a date and a weekday must both match. */
 function onCalendar(text: string): Dialect | null {
   const schedule = text.replace(/^OnCalendar=/, '');
   const what = 'this is a time as systemd’s OnCalendar writes it';

@@ -5,17 +5,20 @@ import { isTimeZone } from './schedule.ts';
 const TIME = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)?$/;
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
-/** A later time is more likely a slip of the pen. */
+/** A time further ahead is probably a typo. */
 const AHEAD_LIMIT_DAYS = 366;
 
-/** What the clocks of a zone show at an instant: `2027-01-31 23:30:00`. */
+/** The local time in a zone at an instant: `2027-01-31 23:30:00`. */
 export const localTime = (atMs: number, timeZone: string): string =>
   new Date(atMs).toLocaleString('sv-SE', { timeZone });
 
 const invalid = (reason: string, remedy?: string): Outcome<never> =>
   refused(refusal('schedule-time-invalid', reason, remedy === undefined ? {} : { remedy }));
 
-/** The instant that a person's words mean. A time of day alone is the next one. Nothing is guessed. */
+/**
+ * Resolves a time that a user typed to an instant. A time without a date means its next occurrence. Ambiguous input is
+ * refused.
+ */
 export function resolveTime(text: string, timeZone: string, nowMs: number): Outcome<number> {
   if (!isTimeZone(timeZone))
     return invalid(`${timeZone} is no time zone.`, 'Give --time-zone, such as Europe/Oslo or UTC.');
@@ -26,7 +29,7 @@ export function resolveTime(text: string, timeZone: string, nowMs: number): Outc
   const tomorrow = new Date(Date.parse(today) + DAY_MS).toISOString().slice(0, 10);
   const local = `${date ?? (time > timeNow ? today : tomorrow)} ${time}`;
   const iso = local.replace(' ', 'T');
-  // Date.parse would take 30 February for a day in March.
+  // Date.parse would accept 30 February as a day in March.
   const isReal = localTime(Date.parse(`${iso}Z`), 'UTC') === local;
   if (!isReal) return invalid(`"${text}" is not a time.`);
   if (date === undefined && offset !== undefined) {

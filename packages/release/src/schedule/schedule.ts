@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 import { dialectMessage, dialectOf } from './dialects.ts';
 
-/** When something recurs. Times are milliseconds of the wall clock since 1970. */
+/** A recurring schedule. Times are wall-clock milliseconds since 1970. */
 export interface Schedule {
   /** Five fields, or six with the second in front, or a name such as `@daily`. */
   readonly cron: string;
@@ -10,15 +10,15 @@ export interface Schedule {
 }
 
 /**
- * Daylight saving is as in Vixie cron. A fixed time that is skipped comes right after the gap, and one that is
- * repeated comes once. A wildcard or step in the time goes on in real time. Without a function, `Cron` sets no timer.
+ * Daylight saving time works as in Vixie cron. A fixed time that is skipped runs right after the gap, and one that is
+ * repeated runs once. A wildcard or step in the time follows real time. Without a callback, `Cron` sets no timer.
  */
 const cronOf = ({ cron, timeZone }: Schedule): Cron =>
   new Cron(cron, {
     mode: '5-or-6-parts',
     fixedTimeRule: 'no-wildcard',
     domAndDow: needsBothDays(cron),
-    // An offset spares the process the zone database, which takes megabytes.
+    // An offset avoids loading the time zone database, which takes megabytes.
     ...(timeZone === 'UTC' ? { utcOffset: 0 } : { timezone: timeZone }),
   });
 
@@ -32,7 +32,7 @@ function needsBothDays(cron: string): boolean {
 export const nextTime = (schedule: Schedule, afterMs: number): number | null =>
   cronOf(schedule).nextRun(new Date(afterMs))?.getTime() ?? null;
 
-/** The earliest time after `afterMs` that has come by `nowMs`; `null` if none has. */
+/** The earliest scheduled time after `afterMs` that is due by `nowMs`. `null` if none is due. */
 export function dueTime(schedule: Schedule, afterMs: number, nowMs: number): number | null {
   const next = nextTime(schedule, afterMs);
   return next !== null && next <= nowMs ? next : null;
@@ -48,7 +48,7 @@ export function cronFault(cron: string): string | null {
 
 function syntaxFault(cron: string): string | null {
   const form = 'a cron expression has five fields (minute, hour, day, month, weekday), such as "30 2 * * *"';
-  // The library would take a date for a schedule of one run.
+  // The library would accept a date as a one-time schedule.
   if (cron.includes(':') || !/^\s*(?:@\S+|\S+(?:\s+\S+){4,5})\s*$/.test(cron)) return form;
   try {
     return nextTime({ cron, timeZone: 'UTC' }, 0) === null ? 'this cron expression matches no date' : null;
@@ -58,7 +58,7 @@ function syntaxFault(cron: string): string | null {
   }
 }
 
-/** No IANA names. The runtime takes them for zones that few mean by them: BST is Bangladesh, and AST is Alaska. */
+/** These are not IANA names, and the runtime maps them to unexpected zones: BST is Bangladesh, and AST is Alaska. */
 const MISLEADING_ZONE = /^(?:ACT|ART|AST|BST|ECT|NST|SST)?$/i;
 
 export const isTimeZone = (timeZone: string): boolean =>

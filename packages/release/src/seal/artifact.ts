@@ -2,7 +2,9 @@ import { posix } from 'node:path';
 import { digestJson } from '@idunn/kernel';
 import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 
-/** An artifact from its files: sorted by path, so that the digest does not depend on how a disk lists them. */
+/**
+ * Builds an artifact from its files. They are sorted by path, so the digest does not depend on directory listing order.
+ */
 export function sealedArtifact(
   id: string,
   kind: SealedArtifact['kind'],
@@ -13,15 +15,15 @@ export function sealedArtifact(
 }
 
 /**
- * A file by its path, through the links that may lead to it or to a directory above it. What npm names in
- * `node_modules/.bin` is such a link, and so is each package that pnpm installs.
+ * Finds a file by path, following links to it or to any parent directory. npm's entries in `node_modules/.bin` are such
+ * links, and so is each package that pnpm installs.
  */
 export function regularFile(files: readonly ArtifactFile[], path: string, links = 0): ArtifactFile | null {
   if (links > LINKS) return null;
   const names = path.split('/');
   let here = '';
   for (const [at, name] of names.entries()) {
-    // No name before this one is a link, so `..` means what it says.
+    // No earlier path component is a link, so `..` can be resolved lexically.
     here = path === '' ? '' : posix.join(here, name);
     const file = files.find((one) => one.path === here);
     if (file === undefined) continue;
@@ -33,5 +35,5 @@ export function regularFile(files: readonly ArtifactFile[], path: string, links 
   return null;
 }
 
-/** As many as the kernel follows. */
+/** The maximum number of links that the kernel follows. */
 const LINKS = 40;

@@ -5,17 +5,17 @@ import type { SealedArtifact } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 
-/** What was seen while the steps ran. */
+/** What was observed while the steps ran. */
 export interface BuildObservations {
   /** The lockfiles of the profiles, by path, before any step ran. */
   readonly lockfiles: Readonly<Record<string, Digest>>;
-  /** By step: each place outside that it connected to. */
+  /** For each step, the external destinations that it connected to. */
   readonly contacted: Readonly<Record<string, readonly string[]>>;
-  /** The provenance of the fleet that the bytes were carried from; `null` when the steps ran here. */
+  /** The provenance from the fleet that the bytes were imported from. `null` if the steps ran here. */
   readonly carried: Digest | null;
-  /** By step that did not run: the key of the earlier result that took its place. Absent: every step ran. */
+  /** For each step that did not run, the key of the cached result used instead. Omitted if every step ran. */
   readonly reused?: Readonly<Record<string, Digest>>;
-  /** The images that a Dockerfile was built from, each `REPOSITORY@sha256:…`. Absent: none. */
+  /** The images that a Dockerfile was built from, if any, each as `REPOSITORY@sha256:…`. */
   readonly images?: readonly string[];
 }
 
@@ -42,8 +42,8 @@ function namedImage({ launch }: AnyPlan): { name: string; digest: { sha256: stri
 }
 
 /**
- * An in-toto Statement (v1) with SLSA provenance (v1). Each sealed file is a subject, so that `sha256sum` is enough
- * to check one. It holds no time: the same plan and bytes give the same statement.
+ * An in-toto Statement (v1) with SLSA provenance (v1). Each sealed file is a subject, so `sha256sum` is enough to check
+ * one. It contains no timestamp, so the same plan and bytes give the same statement.
  */
 export function provenanceStatement(
   plan: AnyPlan,
@@ -70,7 +70,7 @@ export function provenanceStatement(
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {
-        // Of what was built elsewhere Idunn vouches for the unpacking, not that the bytes come from the commit.
+        // For an external build, Idunn vouches only for the unpacking, not that the bytes come from the commit.
         buildType: `urn:idunn:${plan.package ? 'package' : prebuilt ? 'prebuilt' : 'build'}:v1`,
         externalParameters: {
           target: plan.target,
@@ -155,8 +155,8 @@ const observedSchema = z.object({
 });
 
 /**
- * What a statement says was seen while it was built, which no plan tells. The rest of a statement is held against its
- * plan; these are the builder's word.
+ * Extracts a statement's build observations, which the plan does not contain. The rest of a statement is checked
+ * against its plan, but these rely on the builder alone.
  */
 export function observationsOf(statement: unknown, { runners, steps }: AnyPlan): BuildObservations {
   const read = observedSchema.safeParse(statement);

@@ -38,7 +38,7 @@ export const sealedReleaseSchema = z.strictObject({
   sealedBy: z.string(),
 });
 
-/** A completion record from its bytes; `null` unless its shape is known and it carries its own digest. */
+/** Parses a completion record. Returns `null` unless its shape is valid and it contains its own digest. */
 export function readReleaseRecord(text: string): SealedRelease | null {
   let json: unknown;
   try {

@@ -9,7 +9,7 @@ import { planDigest } from '../plan/compile.ts';
 import { whyErrorPagesUnfit } from '../plan/error-pages.ts';
 import { regularFile } from './artifact.ts';
 
-/** What a build is made of. Nothing of a fleet, machine, binding or origin is in it. */
+/** The content of a build. It includes nothing about a fleet, machine, binding or origin. */
 export interface BuildContent {
   readonly schema: 'idunn.build/v1';
   readonly source: { readonly objectFormat: string; readonly commit: string; readonly tree: string };
@@ -38,7 +38,7 @@ export function buildContent(plan: AnyPlan, artifacts: readonly SealedArtifact[]
   };
 }
 
-/** The build's content address: the same commit that gives the same bytes is the same build everywhere. */
+/** The build's content address. The same commit with the same bytes is the same build everywhere. */
 export const buildDigest = (plan: AnyPlan, artifacts: readonly SealedArtifact[]): Digest =>
   digestJson(buildContent(plan, artifacts));
 
@@ -87,7 +87,7 @@ function sealedPrograms(plan: Plan, artifacts: readonly SealedArtifact[]): Outco
   return unfit === null ? program : refused(unfit);
 }
 
-/** A static release has no health check, so a build that left nothing to serve is stopped here. */
+/** A static release has no health check, so a build with nothing to serve is refused here. */
 function sealedSite({ site }: StaticPlan, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
   const served = artifacts.find(({ id }) => id === site.artifact);
   if (served === undefined || served.files.length === 0) {
@@ -100,7 +100,10 @@ function sealedSite({ site }: StaticPlan, artifacts: readonly SealedArtifact[]):
   return ok({ executableDigest: served.digest, entry: null });
 }
 
-/** What will be exec'd, found among the sealed bytes (I2): of a start script both itself and what it turns into. */
+/**
+ * Finds the program to exec among the sealed files (I2). For a start script, it checks both the script and the program
+ * that it execs.
+ */
 export function sealedProgram(
   { target, launch }: Pick<Plan, 'target' | 'launch'>,
   artifacts: readonly SealedArtifact[],
@@ -134,13 +137,13 @@ function programAmong(
     }
     return ok({ executableDigest: program.digest, entry: { artifact, path, digest: file.digest } });
   }
-  // Windows starts a file by its content.
+  // Windows has no executable bit, and decides by the file's content.
   if (!file.executable && !ON_WINDOWS)
     return refused(refusal('entry-missing', `The program ${name} is not executable.`));
   return ok({ executableDigest: file.digest, entry: null });
 }
 
-/** An image is what executes: its own digest, or that of its archive. */
+/** For an image, the executable digest is the image's own digest, or that of its archive. */
 function imageAmong({ image }: ImageProgram, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
   const digest = typeof image === 'string' ? (image.split('@')[1] as Digest) : sealedDigest(artifacts, image.artifact);
   if (digest !== undefined) return ok({ executableDigest: digest, entry: null });

@@ -8,9 +8,9 @@ import { targetOf } from '../source/stage-paths.ts';
 export type Collector = ReturnType<typeof createCollector>;
 
 /**
- * Deletes what nothing names any more. Never: a release that `keep` names, one that another authority sealed, a stage
- * that is worked in, or the newest release of a target that no `keep` has named yet, because its caller may still be
- * writing the record that will (F4).
+ * Deletes releases and stages that nothing refers to. It never deletes a release in `keep`, a release that another
+ * authority sealed, or a stage in use. It also spares a target's newest release until a `keep` has listed it, because
+ * the caller may still be writing the record that refers to it (F4).
  */
 export function createCollector({
   stages,
@@ -25,7 +25,10 @@ export function createCollector({
 }) {
   const busy = new Map<StageId, number>();
   const fresh = new Map<string, Digest>();
-  /** Deletions under way, by release or stage: whoever is about to use one waits for its end, then finds it gone. */
+  /**
+   * Deletions in progress, by release or stage. A caller that wants to use one waits for the deletion, and then finds
+   * it gone.
+   */
   const going = new Map<string, Promise<void>>();
 
   const removeOne = async (name: string, remove: () => Promise<void>): Promise<void> => {
@@ -37,14 +40,16 @@ export function createCollector({
   return {
     busyStages: (): ReadonlySet<StageId> => new Set(busy.keys()),
 
-    /** A daemon that died in the middle of a step left its processes there: they end before their stage goes. */
+    /**
+     * A daemon that crashed during a step may have left processes in the stage. Kill them before the stage is deleted.
+     */
     async endLeftBehind(target: string, own: StageId): Promise<void> {
       for (const stage of await stages.list()) {
         if (targetOf(stage) === target && (stage === own || !busy.has(stage))) await runner.endAll(stage);
       }
     },
 
-    /** From here on the release is not collected until a `keep` has named it once. */
+    /** Protects the release from collection until a `keep` has listed it once. */
     async hold(target: string, release: Digest): Promise<void> {
       fresh.set(target, release);
       await going.get(release);
@@ -70,7 +75,7 @@ export function createCollector({
       const kept = new Set<string>(keep);
       for (const [target, release] of fresh) if (kept.has(release)) fresh.delete(target);
       for (const release of await releases.list()) {
-        // Asked again before each deletion: sealing goes on meanwhile.
+        // Rechecked before each deletion, because sealing continues in the meantime.
         if (kept.has(release) || [...fresh.values()].includes(release)) continue;
         await removeOne(release, async () => {
           const sealed = (await releases.record?.(release)) ?? null;

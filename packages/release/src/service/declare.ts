@@ -17,7 +17,9 @@ import type { Recipe } from '../recipe/schema.ts';
 import { selectSource } from '../source/selection.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
-/** What a target's source declares now. It is refused if its binding or this machine cannot give what it needs. */
+/**
+ * Reads what a target's source currently declares. Refused if the binding or this machine cannot provide what it needs.
+ */
 export async function declare(
   ports: ReleaseServicePorts,
   { target, ref }: Pick<PlanOrder, 'target' | 'ref'>,
@@ -40,11 +42,11 @@ export async function declare(
   const parsed = parseRecipe(Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
   if (!parsed.ok) return parsed;
   const { recipe } = parsed.value;
-  // Another machine is measured at planning, so that its silence holds up no order.
+  // A remote machine's capacity is checked at planning instead, so a silent machine does not block ordering.
   const isSized = Object.keys(recipe.capacity).length > 0 && binding.node === ports.machine;
   const faults = [
     ...checkRelations(parsed.value, bound),
-    // A binding of prebuilt artifacts admits no runner.
+    // A binding with prebuilt artifacts allows no runner.
     ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, bound),
     ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
   ];
@@ -55,7 +57,7 @@ export async function declare(
   return ok({ ...declarationOf(fleet, recipe, binding), external });
 }
 
-/** The commit that serves stands for the package that serves, wherever its tag has gone. */
+/** A ref that equals the serving commit selects the serving package, even if its tag has moved. */
 export async function resolvePackage(
   { packages, served }: ReleaseServicePorts,
   bound: BindingDocument,
@@ -67,7 +69,7 @@ export async function resolvePackage(
   return packages.resolve(bound, wanted, signal, last?.package);
 }
 
-/** The provider of each dependency that the bindings alone do not settle, by capability. */
+/** Chooses the provider of each dependency that the bindings alone do not determine, by capability. */
 export async function chooseProviders(
   { bindProvider }: ReleaseServicePorts,
   fleet: Fleet,

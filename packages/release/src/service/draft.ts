@@ -16,7 +16,7 @@ export interface DraftFile {
   readonly text: string;
 }
 
-/** What a pair of files that may not be written yet would come to on this machine. */
+/** The result of checking a recipe and a binding on this machine, possibly before the files are written. */
 export interface DraftAnswer {
   readonly faults: readonly ConfigFault[];
   /** `null` while there are faults, and for a static release. */
@@ -24,8 +24,8 @@ export interface DraftAnswer {
 }
 
 /**
- * Checks a recipe and a binding against each other and this machine as planning would, before either is committed:
- * only the source itself and the signer, which the first plan enrols, are taken for granted. It only reads.
+ * Checks a recipe and a binding against each other and this machine, as planning would, before either is committed.
+ * Only the source and the signer, which the first plan enrols, are assumed valid. It changes nothing.
  */
 export async function checkDraft(
   fleet: Fleet,

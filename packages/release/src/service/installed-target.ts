@@ -17,7 +17,7 @@ export interface InstalledTarget {
   readonly freshnessMs?: number;
 }
 
-/** The recipe that the installed files would carry if they were a repository. */
+/** The recipe that the installed files would have if they were a repository. */
 export function installedRecipe({
   target,
   entry,
@@ -40,7 +40,7 @@ export function installedRecipe({
   });
 }
 
-/** The binding that admits them; the machine it is made for is its node. */
+/** The binding for the installed files. Its node is the given machine. */
 export function installedBinding(installed: InstalledTarget, machine: string): Outcome<BindingDocument> {
   const { target, directory, interpreter, environment = {} } = installed;
   const text = stringify({
@@ -50,7 +50,7 @@ export function installedBinding(installed: InstalledTarget, machine: string): O
     source: { origin: directory, ref: 'refs/heads/installed', minimum_revision: '0'.repeat(64), recipe: 'recipe.toml' },
     interpreter: { node: { path: interpreter } },
     environment: { ...environment },
-    // Without control groups, nothing else would prove the end of a launch whose process was never recorded.
+    // Without control groups, nothing else could prove the exit of a launch whose process was never recorded.
     workload: { single_process: true },
   });
   return parseBinding(text, `${target} (installed with Idunn)`);

@@ -4,11 +4,13 @@ import type { HostFacts } from '../plan/host-facts.ts';
 
 type HostInterpreter = { readonly path: string; readonly digest: Digest };
 
-/** The interpreters of a launch that are the host's own. The seal covers them, but the release does not keep them. */
+/** The host interpreters of a launch. The seal covers them, but the release does not contain them. */
 export const hostInterpreters = (launch: LaunchContract): readonly HostInterpreter[] =>
   programsOf(launch).filter((program) => program.kind === 'interpreter' && program.origin === 'host');
 
-/** The path of the first one that is not seen with its planned digest (I2); `undefined` if all are. */
+/**
+ * The path of the first host interpreter that is not observed with its planned digest (I2). `undefined` if all match.
+ */
 export const changedInterpreter = (launch: LaunchContract, found: HostFacts['interpreters']): string | undefined =>
   hostInterpreters(launch).find(({ path, digest }) => {
     const evidence = found[path];

@@ -32,28 +32,28 @@ export interface LocalReleaseOptions {
   /** A source driver and a runner that share `stagesDirectory(cache)`. */
   readonly source: SourcePort;
   readonly runner: RunnerPort;
-  /** Whose word selects the commits of targets that ask for one; without a book nobody said a word. */
+  /** The authorizations that select commits for targets that require one. If omitted, there are none. */
   readonly authorizations?: Pick<AuthorizationStore, 'current'>;
-  /** Builds that other fleets sealed; without a shelf every build is made here. */
+  /** Builds that other fleets sealed. If omitted, every build is made here. */
   readonly builds?: CarriedBuilds;
-  /** Without it nothing has served yet. */
+  /** If omitted, no target counts as having served. */
   readonly served?: ReleaseServicePorts['served'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
-  /** Without it no registry can be asked. */
+  /** If omitted, no registry can be contacted. */
   readonly packages?: PackageSource;
   readonly key: SigningKey;
   /** The enrolled service signer of a target. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
   readonly uid: number;
-  /** What only the other drivers know of this machine. */
+  /** Facts about this machine that only the other drivers know. */
   readonly machineFacts?: Pick<HostFactsOptions, 'barTo' | 'endsProvable' | 'sandbox' | 'carried'>;
   readonly clock: Clock;
   readonly ids: Ids;
   readonly installed?: readonly InstalledTarget[];
-  /** Given where others want to know what was digested here. */
+  /** Pass this to share the digests computed here with other components. */
   readonly digests?: DigestMemo;
-  /** Certificates that input downloads trust in place of the system's, in PEM. */
+  /** PEM certificates that input downloads trust instead of the system's. */
   readonly ca?: string;
 }
 
@@ -68,7 +68,7 @@ export const stagesDirectory = (cache: string): string => join(cache, 'stages');
 
 const NO_REGISTRY: OpenRegistry = () => Promise.reject(new TypeError('no driver for registries was given'));
 
-/** The packages on this machine's own disk, judged by the policy of each binding. */
+/** The packages on this machine's own disk, checked against each binding's policy. */
 export function localPackages(
   { fleet, directories, clock }: Pick<LocalReleaseOptions, 'fleet' | 'directories' | 'clock'>,
   open: OpenRegistry,
@@ -81,14 +81,14 @@ export function localPackages(
   return createPackageSource({ releases, stages: stagesDirectory(cache), clock, open, judge });
 }
 
-/** Its code is loaded at the first call, which only a machine of a region makes. */
+/** Loads the mover's code on the first call. Only a machine in a region calls this. */
 export async function loadReleaseMover(options: LocalReleaseOptions): Promise<ReleaseMover> {
   const { createReleaseMover } = await import('../carry/mover.ts');
   const { digests = createDigestMemo(options.clock), uid, signer, machineFacts } = options;
   return createReleaseMover({ ...options, digests, host: createHost({ digests, uid, signer, ...machineFacts }) });
 }
 
-/** The release room on this machine's own disk. */
+/** Creates the release service on this machine's own disk. */
 export function createLocalReleaseService(options: LocalReleaseOptions): ReleaseService {
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);

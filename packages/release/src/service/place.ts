@@ -16,7 +16,7 @@ interface Place {
   readonly fleet: Fleet;
   readonly host: HostPort;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
-  /** `null`: it is the daemon's own. */
+  /** `null` for the daemon's own machine. */
   readonly other: OtherMachine | null;
 }
 
@@ -34,7 +34,7 @@ export function placeOfBinding(ports: ReleaseServicePorts, fleet: Fleet, bound: 
   return ok({ machine: node, fleet: { ...fleet, isElsewhere: true }, host: other.host, installed, other });
 }
 
-/** The last step of planning: an agent that would refuse the plan says so before anything is built or stopped. */
+/** The last step of planning: ask the agent, so it can refuse the plan before anything is built or stopped. */
 export async function accepted(
   other: OtherMachine | null,
   planned: Planned<AnyPlan>,

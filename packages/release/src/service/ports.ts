@@ -16,11 +16,14 @@ import type { ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
 import type { StepCachePort } from '../ports/step-cache-port.ts';
 
 export interface ReleaseServicePorts {
-  /** The fleet as it is now; asked at each planning. */
+  /** Returns the current fleet. Called for each plan. */
   readonly fleet: () => Fleet;
-  /** The policy that a binding names, as its file is now; `null`: it names none. */
+  /** Reads the current policy that a binding names. Returns `null` if the binding names none. */
   readonly policy: (bound: BindingDocument) => Promise<Outcome<PolicyDocument | null>>;
-  /** An agent's service: it has no fleet and never plans. The daemon has judged each package. */
+  /**
+   * Set for an agent's service, which has no fleet and never plans. The daemon has already checked each package's
+   * trust.
+   */
   readonly buildsOnly?: true | undefined;
   readonly machine: string;
   readonly source: SourcePort;
@@ -31,15 +34,17 @@ export interface ReleaseServicePorts {
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
-  /** Chooses among the candidates by what is admitted; `null`: none, for an optional dependency. */
+  /**
+   * Chooses a provider among the candidates, based on what is admitted. `null` means none, for an optional dependency.
+   */
   readonly bindProvider?: ((target: string, need: OpenDependency) => Promise<Outcome<string | null>>) | undefined;
   readonly host: HostPort;
-  /** `null` for a name that no machine with an agent has. */
+  /** Returns `null` if no machine with an agent has that name. */
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;
   readonly authorizations: Pick<AuthorizationStore, 'current'>;
-  /** Builds that another fleet sealed, or this one before. */
+  /** Builds that another fleet sealed, or that this fleet sealed earlier. */
   readonly builds: CarriedBuilds;
   /** The authority's key; it signs provenance. */
   readonly key: SigningKey;

@@ -9,7 +9,9 @@ import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { NO_STEPS, type StepsRun } from './steps.ts';
 
-/** Where a plan's artifacts are in its stage. Prebuilt ones lie side by side, whatever paths the recipe gives. */
+/**
+ * Where a plan's artifacts are in its stage. Prebuilt ones are stored side by side, regardless of the recipe's paths.
+ */
 export function stagedArtifacts({ artifacts, prebuilt, package: packaged }: AnyPlan): readonly ArtifactSpec[] {
   if (packaged !== undefined) return artifacts.map(({ id, kind }) => ({ id, kind, path: id }));
   return artifacts.map((spec) =>
@@ -17,7 +19,7 @@ export function stagedArtifacts({ artifacts, prebuilt, package: packaged }: AnyP
   );
 }
 
-/** Fetches the files of a plan's prebuilt artifacts into its stage. Answers how long a network was waited for. */
+/** Fetches the files of a plan's prebuilt artifacts into its stage. Returns the time spent waiting for the network. */
 export async function fetchPrebuilt(
   ports: ReleaseServicePorts,
   plan: AnyPlan,
@@ -41,7 +43,7 @@ export async function fetchPrebuilt(
   return ok(fetchMs);
 }
 
-/** Takes the place of the steps. */
+/** Places the prebuilt artifacts, instead of running the steps. */
 export async function placePrebuilt(
   ports: ReleaseServicePorts,
   plan: AnyPlan,
@@ -64,8 +66,8 @@ export async function placePrebuilt(
 }
 
 /**
- * The release that served last, if it is intact and was made of the same file by the same recipe. So no file is kept
- * beside it, also for a queued deployment of another commit that was built to the same bytes.
+ * Returns the release that served last, if it is intact and was made from the same file by the same recipe. The file
+ * therefore need not be kept separately, even for a queued deployment of another commit with the same bytes.
  */
 async function releaseWith(
   ports: ReleaseServicePorts,

@@ -13,7 +13,7 @@ import { changedInterpreter } from './interpreters.ts';
 import { accepted, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
-/** Whether a retained release can run again under its own plan: on its machine, and with today's binding. */
+/** Checks that a retained release can run again under its own plan, on its machine and with the current binding. */
 export async function checkRetained(
   ports: ReleaseServicePorts,
   { plan, release }: NonNullable<PlanOrder['retained']>,
@@ -32,7 +32,7 @@ export async function checkRetained(
   const place = placeOfBinding(ports, fleet, bound);
   if (!place.ok) return place;
   const installed = await place.value.installed(release);
-  // This only reads. The rollback itself sets added files aside.
+  // This check changes nothing. The rollback itself moves added files aside.
   if (!installed.ok && !hasOnlyAdditions(installed.refusal)) {
     const isGone = installed.refusal.code === 'release-missing';
     return isGone ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
@@ -40,7 +40,7 @@ export async function checkRetained(
   const host = await place.value.host.look(hostQuestions(place.value.fleet, bound));
   if (host.ungranted !== undefined) return refused(host.ungranted);
   const resealing = (why: Refusal): Outcome<never> => refused({ ...why, remedy: `Seal its commit again: ${rebuild}` });
-  // No edit of the binding brings a signer back, so this is told first.
+  // No edit of the binding can restore a signer, so this is reported first.
   const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
   const faults = withdrawnGrants(plan, fleet, bound, host);
@@ -57,7 +57,7 @@ export async function checkRetained(
   return accepted(place.value.other, { plan, fetchMs: 0 });
 }
 
-/** The origin is asked only if the binding has moved it, its ref or its minimum revision since the plan. */
+/** The origin is contacted only if the binding's origin, ref or minimum revision has changed since the plan. */
 function isProven(
   facts: AnyPlan['source'],
   { origin, ref, push, minimum_revision: minimum }: Binding['source'],

@@ -20,14 +20,15 @@ import { aborted } from './work.ts';
 
 export interface SealContext extends ReleaseServicePorts {
   readonly collector: Collector;
-  /** The exact tree and the pinned inputs, in the stage of the plan. */
+  /** Puts the exact tree and the pinned inputs into the plan's stage. */
   materialize(): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>>;
 }
 
 type Sealed = SealedRelease & { readonly stepsMs: number };
 
 /**
- * Steps, artifacts, provenance, install, in that order; a plan that was sealed before gives the release that exists.
+ * Runs the steps, seals the artifacts, signs the provenance and installs the release. For a plan that is already
+ * sealed, returns the existing release.
  */
 export async function seal(
   ports: SealContext,
@@ -38,7 +39,7 @@ export async function seal(
 ): Promise<Outcome<Sealed>> {
   const existing = await sealedBefore(ports, plan, progress);
   if (existing !== null) return existing;
-  // I5: a plan's own word for its authorization is believed no more than anybody else's.
+  // I5: the plan's own claim to be authorized is verified like any other.
   const authorized = verifyAuthorization(plan);
   if (!authorized.ok) return authorized;
   const materialized = await ports.materialize();
@@ -80,8 +81,8 @@ export async function seal(
 }
 
 /**
- * The same plan, already sealed: verified and returned, or refused when it was altered; never quietly made again over
- * a live one.
+ * If this plan is already sealed, verifies and returns its release, or refuses if it was altered. A live release is
+ * never silently rebuilt.
  */
 async function sealedBefore(
   ports: SealContext,
@@ -98,7 +99,7 @@ async function sealedBefore(
   return verified.refusal.code === 'release-missing' ? null : verified;
 }
 
-/** What a profile's steps fetch is pinned by a file of the exact tree; read before any step could change it. */
+/** A file in the exact tree pins what a profile's steps fetch. Digest it before any step can change it. */
 async function lockfilesOf(
   ports: ReleaseServicePorts,
   { runners }: AnyPlan,
@@ -118,8 +119,8 @@ async function lockfilesOf(
 }
 
 /**
- * An authorization for one build, whose bytes are here: they take the place of what the steps would leave, and no step
- * is run. So do those of the release that serves, where only variables change. `null` when there is nothing to carry.
+ * If the authorization names a build whose bytes are here, those bytes are used and no step runs. The serving release's
+ * bytes are used in the same way if only variables change. Returns `null` if there is no build to reuse.
  */
 async function carriedBuild(
   ports: ReleaseServicePorts,
@@ -135,7 +136,7 @@ async function carriedBuild(
   return placed;
 }
 
-/** The build that serves, if its files are intact and the plan's steps would be given exactly the same. */
+/** The serving build, if its files are intact and the plan's steps would get exactly the same inputs. */
 async function servedBuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<Digest | null> {
   const served = plan.steps.length === 0 ? null : await ports.served(plan.target);
   if (served === null || !differsOnlyInVariables(plan, served.plan)) return null;

@@ -27,19 +27,22 @@ import { checkRetained } from './retained.ts';
 import { seal } from './seal.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
-/** What `plan` answers for what `planAny` answered. */
+/** Converts a result of `planAny` into a result of `plan`. */
 export function onlyService(planned: Outcome<Planned<AnyPlan>>): Outcome<Planned> {
   if (!planned.ok) return planned;
   const plan = servicePlan(planned.value.plan);
   return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;
 }
 
-/** The release room's port over its own ports. Work for one target is done in order, work for others beside it. */
+/**
+ * Implements the release service on top of its ports. Work for one target runs in order, and different targets run
+ * concurrently.
+ */
 export function createReleaseService(ports: ReleaseServicePorts): ReleaseService {
   const lanes = createLanes();
   const collector = createCollector(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
-  // A target's source has a lane of its own, so that reading a declaration never waits for a build.
+  // A target's source has its own lane, so reading a declaration never waits for a build.
   const inTurn = createLanes();
   const source: SourcePort = {
     resolve: (request, signal) => inTurn(request.target, () => ports.source.resolve(request, signal)),
@@ -59,7 +62,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const place = placeOfBinding(ports, whole, bound);
     if (!place.ok) return place;
     const { fleet, machine, host, other } = place.value;
-    // F1: all that can refuse without the source is asked before anything is fetched.
+    // F1: run every check that does not need the source before fetching anything.
     const barred = whyNotAdmitted(bound.binding, choices.prebuilt ?? []);
     if (barred !== null) return refused(barred);
     const policy = await ports.policy(bound);
@@ -100,7 +103,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const served = (await ports.served(target))?.plan ?? null;
     const chosen = withChoices(compiled.value, bound.binding, choices, served);
     if (!chosen.ok) return chosen;
-    // A package was judged when it was resolved.
+    // A package's trust was already checked when it was resolved.
     const isOwn = policy.value !== null && chosen.value.package === undefined;
     const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
     const explicit = explicitWaits(bound);
@@ -140,7 +143,10 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     return ok({ stage: digest, fetchMs: fetched.value });
   }
 
-  /** The source is not staged: nothing is made of it. What an earlier call fetched is verified and stays. */
+  /**
+   * The source is not staged, because nothing is built from it. Files that an earlier call fetched are verified and
+   * kept.
+   */
   async function materializePrebuilt(...asked: Parameters<typeof materialize>): ReturnType<typeof materialize> {
     const [planned, stage] = asked;
     if (!(await ports.stages.list()).includes(stage)) {
@@ -153,7 +159,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     return files.ok ? ok({ stage: digestJson(planned.prebuilt), fetchMs: inputs.value + files.value }) : files;
   }
 
-  /** Answers how long a network was waited for. */
+  /** Returns the time spent waiting for the network. */
   async function placeInputs(
     { inputs }: AnyPlan,
     stage: StageId,
@@ -171,7 +177,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     return ok(fetchMs);
   }
 
-  /** One lane for each target, and the stage is known as busy while it is worked in. */
+  /** Runs the work in the target's lane, and marks the stage as busy meanwhile. */
   function inStage<T>(
     planned: AnyPlan,
     doing: string,

@@ -12,7 +12,7 @@ import type { ReleaseServicePorts } from './ports.ts';
 export interface StepsRun {
   readonly stepsMs: number;
   readonly contacted: Readonly<Record<string, readonly string[]>>;
-  /** The steps that did not run, each with the key of the result that took its place. */
+  /** The steps that did not run, each with the key of the cached result used instead. */
   readonly reused: Readonly<Record<string, Digest>>;
   /** The base images of a Dockerfile. */
   readonly images: readonly string[];
@@ -24,7 +24,7 @@ interface StepsContext extends ReleaseServicePorts {
   readonly collector: Collector;
 }
 
-/** The steps of a plan in order, until one fails. */
+/** Runs the steps of a plan in order, until one fails. */
 export async function runSteps(
   ports: StepsContext,
   plan: AnyPlan,
@@ -44,7 +44,7 @@ export async function runSteps(
       const say = (text: string): void => progress({ step: step.id, text });
       const runIn = (where: StageId): Promise<Outcome<RunReport>> => {
         say(step.argv.join(' '));
-        // A cached step's result serves later commits too, so it must not depend on this one.
+        // A cached step's result is reused for later commits, so it must not depend on this commit.
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
         return ports.runner.run({ ...request, cacheClearedBy: plan.cacheClearedBy }, signal, say);
@@ -81,7 +81,7 @@ interface Running {
   readonly signal: AbortSignal;
 }
 
-/** The first build too gets its outputs from the cache, so that later ones get exactly the same. */
+/** Even the first build gets its outputs from the cache, so later builds get exactly the same files. */
 async function reuseOrRun(
   ports: StepsContext,
   cached: CachedStep,
@@ -112,7 +112,7 @@ async function reuseOrRun(
   return refused(refusal('stage-mismatch', `The outputs of step ${id} changed after it had ended.`));
 }
 
-/** In a stage that holds only its inputs, a step cannot come to depend on a file that the key does not cover. */
+/** Runs the step in a stage with only its inputs, so it cannot depend on a file that the key does not cover. */
 async function runApart(
   { stages, inputs, collector }: StepsContext,
   { plan, step }: CachedStep,

@@ -1,13 +1,13 @@
 import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { isErrno } from '../adapters/files.ts';
 
-/** Runs the work of one key after one another; work of different keys never waits for each other. */
+/** Runs work for the same key in sequence. Work for different keys runs concurrently. */
 export function createLanes(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
   const turns = new Turns();
   return (key, work) => turns.take(key, work);
 }
 
-/** A disk that refuses a write is an answer at that step (F28); anything else that is thrown is a fault of ours. */
+/** Turns a disk error into a refusal of that step (F28). Any other exception is a bug in Idunn. */
 export async function orDiskRefusal<T>(doing: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await work();

@@ -5,21 +5,24 @@ import type { SourceFacts } from '../model/source-facts.ts';
 import { compileSecrets } from '../plan/secrets.ts';
 import { hostKeyOf } from './origin.ts';
 
-/** How one origin is entered. It names a secret, and never holds its value (F30). */
+/** The access settings for one origin. They name a secret, and never contain its value (F30). */
 export interface OriginAccess {
   /** The deploy key of an ssh origin, or the token of an https origin. */
   readonly credential: SecretGrant | null;
   readonly tokenUser: string;
   /** Each is `TYPE KEY`. */
   readonly hostKeys: readonly string[];
-  /** A PEM file that an https origin is trusted by in place of the system's certificates. */
+  /** A PEM file to trust for an https origin, instead of the system's certificates. */
   readonly caFile: string | null;
 }
 
-/** GitHub asks for this name; GitLab and Gitea take any with a personal or project token. */
+/** GitHub requires this name. GitLab and Gitea accept any name with a personal or project token. */
 const TOKEN_USER = 'x-access-token';
 
-/** What a binding grants for an origin; `null` for one that it does not name, which gets no credential (I11). */
+/**
+ * The access that a binding grants for an origin. Returns `null` for an origin that it does not name, which gets no
+ * credential (I11).
+ */
 export function accessTo(binding: Binding, origin: string): OriginAccess | null {
   const { source } = binding;
   const entry = [source, ...source.submodule].find((one) => one.origin === origin);
@@ -34,7 +37,7 @@ export function accessTo(binding: Binding, origin: string): OriginAccess | null 
   };
 }
 
-/** The facts with where the credentials of their origins come from; as they are where there is none. */
+/** Adds the sources of the origins' credentials to the facts. Returns the facts unchanged if there are none. */
 export function withCredentials(binding: Binding, facts: SourceFacts): SourceFacts {
   const used = [facts, ...facts.gitlinks].flatMap(({ origin }) => accessTo(binding, origin)?.credential ?? []);
   const credentials = [...new Map(used.map((one) => [one.name, one])).values()];

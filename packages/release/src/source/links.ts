@@ -3,9 +3,8 @@ import { posix } from 'node:path';
 const HOPS_LIMIT = 40;
 
 /**
- * Whether the link at `path` leads to somewhere inside the tree, step by step as the kernel would walk it: a name in
- * the middle may itself be a link, so comparing text is not enough. `links` maps each link's path to its target, all
- * relative to the tree.
+ * Whether the link at `path` resolves inside the tree. It is resolved step by step, as the kernel would, because an
+ * intermediate name may itself be a link. `links` maps each link's path to its target, all relative to the tree.
  */
 export function staysInside(links: ReadonlyMap<string, string>, path: string): boolean {
   let hops = 0;
@@ -37,8 +36,9 @@ export function staysInside(links: ReadonlyMap<string, string>, path: string): b
 const PYTHON = /^\/(?:.*\/)?(?:python|pypy)[\d.]*t?$/;
 
 /**
- * Whether an artifact may hold the link. Only a virtual environment's links to its interpreter may leave it. Idunn
- * never follows those: it starts the interpreter that the binding admits. `has` says whether a path is in the artifact.
+ * Whether an artifact may contain the link. Only a virtual environment's links to its interpreter may point outside.
+ * Idunn never follows those: it starts the interpreter that the binding allows. `has` says whether a path is in the
+ * artifact.
  */
 export function isSealable(links: ReadonlyMap<string, string>, path: string, has: (path: string) => boolean): boolean {
   if (staysInside(links, path)) return true;

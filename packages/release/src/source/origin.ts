@@ -1,16 +1,16 @@
 import { absolutePath } from '../configuration/fields.ts';
 
-/** What stands for the origin of a commit that was pushed from a clone, and in a binding that names no origin. */
+/** The placeholder origin for a commit that was pushed from a clone, and for a binding that names no origin. */
 export const PUSHED_ORIGIN = 'idunn:pushed';
 /** The ref of that origin: the commit that was pushed last. */
 export const PUSHED_REF = 'HEAD';
-/** What stands for the path of a recipe that was the binding's `[source.fallback]`. */
+/** The placeholder path for a recipe that came from the binding's `[source.fallback]`. */
 export const FALLBACK_RECIPE = 'idunn:binding';
 
 export interface SshOrigin {
   readonly transport: 'ssh';
   readonly user: string;
-  /** An IPv6 address is without its brackets. */
+  /** An IPv6 address has no brackets here. */
   readonly host: string;
   readonly port: number;
   readonly path: string;
@@ -21,13 +21,13 @@ export type ParsedOrigin =
   | { readonly transport: 'https'; readonly host: string; readonly port: number }
   | SshOrigin;
 
-// No part begins with a dash, which a program on either side could take for an option.
+// No part may begin with a dash, which a program on either side could treat as an option.
 const USER = String.raw`(?<user>\w[\w.+-]*)@`;
 const HOST = String.raw`(?:\[(?<address>[\da-fA-F:.]+)\]|(?<name>\w[\w.-]*))`;
 const SSH_URL = new RegExp(String.raw`^ssh://(?:${USER})?${HOST}(?::(?<port>[1-9]\d{0,4}))?(?<path>/\P{Cc}+)$`, 'u');
 const SCP_LIKE = new RegExp(String.raw`^${USER}${HOST}:(?<path>(?!-)\P{Cc}+)$`, 'u');
 
-/** An origin as Git reads it; `null` for one that Idunn does not read, or that holds a password. */
+/** Parses an origin as Git does. Returns `null` if Idunn does not support it, or if it contains a password. */
 export function parseOrigin(text: string): ParsedOrigin | null {
   if (absolutePath.safeParse(text).success) return { transport: 'file' };
   const ssh = (SSH_URL.exec(text) ?? SCP_LIKE.exec(text))?.groups;

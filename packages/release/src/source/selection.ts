@@ -5,9 +5,9 @@ import type { SourceRequest } from '../ports/source-port.ts';
 import { PUSHED_ORIGIN } from './origin.ts';
 
 /**
- * Which commit is asked for. A request may name the admitted ref, its short name, or a full commit id, which the ref
- * must then contain; anything else is refused before the origin is asked (F1). `authorized` is the release that the
- * binding's authorizers selected; `null` for every other kind of selection.
+ * Determines the requested commit. A request may name the allowed ref, its short name, or a full commit id, which the
+ * ref must then contain. Anything else is refused before the origin is contacted (F1). `authorized` is the release that
+ * the binding's authorizers selected, or `null` for any other kind of selection.
  */
 export function selectSource(
   binding: Binding,

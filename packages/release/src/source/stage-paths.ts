@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Digest } from '@idunn/kernel';
 import type { StageId } from '../ports/source-port.ts';
 
-/** What a stage holds. Everything beside `tree` is Idunn's; `tree` is what the steps see as their source. */
+/** The directories of a stage. `tree` is what the steps see as their source. Everything else belongs to Idunn. */
 export interface StagePaths {
   readonly root: string;
   readonly tree: string;

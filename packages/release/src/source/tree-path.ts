@@ -1,6 +1,6 @@
-/** A stage's own path comes before it, and the system carries 4,096 bytes in all. */
+/** The stage's own path is prepended, and the system allows 4,096 bytes in total. */
 const PATH_LIMIT_BYTES = 2_048;
-/** What file systems of Linux hold in one name. */
+/** The longest name that Linux file systems allow. */
 const NAME_LIMIT_BYTES = 255;
 
 /** Why a path of a tree cannot be written below a stage; `null` when it can. */
@@ -18,8 +18,8 @@ export function unsafePath(path: string): string | null {
 }
 
 /**
- * A name as the least discerning file system has it: without case, composed, without the code points that nobody sees.
- * Two names of one directory that fold to the same are one file somewhere.
+ * Folds a name as the most lenient file system would: lower case, composed, and without invisible code points. Two
+ * names in one directory that fold to the same text are the same file on some system.
  */
 export const foldedName = (name: string): string =>
   name
@@ -29,8 +29,8 @@ export const foldedName = (name: string): string =>
     .normalize('NFC');
 
 /**
- * Every name that some file system takes for `.git`: folded (HFS+), with dots, spaces, a stream or a backslash behind
- * it, or by its short name (NTFS). The rules are those of git's own `is_hfs_dotgit` and `is_ntfs_dotgit`, and wider.
+ * Matches every name that some file system treats as `.git`: folded (HFS+), followed by dots, spaces, a stream or a
+ * backslash, or as a short name (NTFS). The rules are a superset of Git's own `is_hfs_dotgit` and `is_ntfs_dotgit`.
  */
 const namesGitData = (name: string): boolean =>
   name.split('\\').some((part) => {

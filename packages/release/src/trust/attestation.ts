@@ -21,12 +21,15 @@ import { type Publisher, rawPublicKey } from './schema.ts';
 
 /** A referrer with an in-toto statement in a DSSE envelope, and the public key that signed it. */
 export const ATTESTATION_TYPE = 'application/vnd.idunn.attestation.v1+json';
-/** The predicate types are cosign's, so that a key and a Sigstore bundle say the same thing in the same words. */
+/**
+ * The predicate types are cosign's, so a key signature and a Sigstore bundle make the same statement in the same
+ * format.
+ */
 export const SIGNATURE_PREDICATE = 'https://sigstore.dev/cosign/sign/v1';
 export const SBOM_PREDICATE = 'https://cyclonedx.org/bom';
 const REFERRER_LIMIT_BYTES = PACKAGE_LIMITS.documentBytes;
 
-/** A statement about the package whose signature was verified. Whether its signer is trusted is still open. */
+/** A statement about the package, with a verified signature. Whether its signer is trusted has not been checked yet. */
 export interface Attestation {
   readonly signer: Publisher;
   readonly predicateType: string;
@@ -43,7 +46,7 @@ const statementSchema = z.object({
 
 const hex = (digest: Digest): string => digest.slice('sha256:'.length);
 
-/** What a verified payload says of this package; a text says why it counts for nothing. */
+/** Returns what a verified payload states about this package, or a string that says why it does not count. */
 export function attestationOf(signer: Publisher, payload: unknown, digest: Digest): Attestation | string {
   const { data } = statementSchema.safeParse(payload);
   if (data === undefined) return 'it holds no in-toto statement';
@@ -65,8 +68,9 @@ export function openKeyed(bytes: Uint8Array, digest: Digest): Attestation | stri
 }
 
 /**
- * The referrers by which `key` signs a package and, if one is given, its SBOM (the bytes of a CycloneDX JSON file). The
- * same input gives the same bytes, so a repeated push adds nothing. Refused as `sbom-unreadable`.
+ * Creates the referrers with which `key` signs a package and, if given, its SBOM (the bytes of a CycloneDX JSON file).
+ * The same input gives the same bytes, so a repeated push adds nothing. An invalid SBOM is refused as
+ * `sbom-unreadable`.
  */
 export function makeReferrers(digest: Digest, key: SigningKey, sbom?: Uint8Array): Outcome<PackageReferrer[]> {
   const signed = (predicateType: string, predicate: unknown): PackageReferrer => {
@@ -86,7 +90,7 @@ export function makeReferrers(digest: Digest, key: SigningKey, sbom?: Uint8Array
   return refused(refusal('sbom-unreadable', reason, { remedy: 'Leave licence texts and dev dependencies out of it.' }));
 }
 
-/** The document in an SBOM file. A push calls it first, so that a wrong file is refused before any upload. */
+/** Parses an SBOM file. A push calls this first, so an invalid file is refused before any upload. */
 export function readSbomFile(bytes: Uint8Array): Outcome<unknown> {
   const json = decodeJson(bytes);
   if ('fault' in json) {

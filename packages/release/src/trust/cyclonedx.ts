@@ -5,7 +5,7 @@ import { type Purl, parsePurl } from './purl.ts';
 const COMPONENT_LIMIT = 100_000;
 
 export interface SbomComponent {
-  /** `null`: the SBOM gives none, so no rule can name the component. */
+  /** `null` if the SBOM gives no purl, so no rule can match the component. */
   readonly purl: Purl | null;
   readonly written: string;
 }
@@ -21,7 +21,7 @@ const componentSchema = z.object({ purl: z.string().nullish(), version: z.string
 
 const unreadable = (because: string): Outcome<never> => refused(refusal('sbom-unreadable', `The SBOM ${because}.`));
 
-/** Every component of a CycloneDX document: the product itself, and those inside others at any depth. */
+/** Every component of a CycloneDX document, including the product itself and nested components at any depth. */
 export function readComponents(document: unknown): Outcome<SbomComponent[]> {
   const { data: bom } = bomSchema.safeParse(document);
   if (bom === undefined) return unreadable('is no CycloneDX 1.x document in JSON');

@@ -8,12 +8,12 @@ import type { NamedPolicy } from '../policy/policy.ts';
 import type { TrustFacts } from './facts.ts';
 import { judgeOwnBuild, judgePackage } from './judge.ts';
 
-/** Judgements that are remembered; a deployment asks for the same one at each of its steps. */
+/** How many verdicts are cached. A deployment requests the same one at each of its steps. */
 const REMEMBERED_LIMIT = 4_096;
 
 /**
- * Judges the builds of this machine, from the documents in the fleet's release directory. It asks no registry.
- * `bindingOf` gives a target's binding of today, whose tenant may no longer be that of a retained plan.
+ * Checks the trust of this machine's builds, using the documents in the fleet's release directory. It contacts no
+ * registry. `bindingOf` returns a target's current binding, whose tenant may differ from that of a retained plan.
  */
 export function createTrustJudge(releases: string, bindingOf: (target: string) => Pick<Binding, 'tenant'> | undefined) {
   const remembered = new Map<string, Outcome<TrustFacts>>();

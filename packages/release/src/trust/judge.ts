@@ -9,16 +9,16 @@ import { checkSbom } from './sbom.ts';
 import { verifySignatures } from './signatures.ts';
 
 /**
- * Makes the four checks of a package (publisher, provenance, SBOM, tenant) from its documents and today's policy.
- * `policy` is `null` if the binding names none; `tenant` is the binding's. If they pass, the statement is authentic,
- * and with it every digest that it names.
+ * Runs the four checks of a package (publisher, provenance, SBOM, tenant) on its documents, under the current policy.
+ * `policy` is `null` if the binding names none. `tenant` is the binding's. If the checks pass, the statement and every
+ * digest in it are authentic.
  */
 export async function judgePackage(
   policy: NamedTrust | null,
   held: PackageEvidence,
   tenant?: string,
 ): Promise<Outcome<TrustFacts>> {
-  // The digest names the manifest, the manifest the statement, and the statement the provenance.
+  // The digest covers the manifest, the manifest covers the statement, and the statement covers the provenance.
   const named = ociManifest.safeParse(jsonOf(held.manifest)).data?.config.digest;
   if (digestBytes(held.manifest) !== held.digest || digestBytes(held.statement) !== named) {
     return packageAltered(`The documents that are kept of ${held.digest} are not that package's.`);
@@ -29,7 +29,7 @@ export async function judgePackage(
   if (!signatures.ok) return signatures;
   const { publishers, builders, sources, refs, sbom } = trust;
 
-  // Somebody has to vouch for a package, so without publishers the builder is checked even if no rule names one.
+  // Every package needs a trusted signer. Without publishers, the builder is checked even if no rule names one.
   const needsBuilder = publishers === undefined || (builders ?? sources ?? refs) !== undefined;
   const built = needsBuilder ? checkProvenance(trust, held, signatures.value, file) : ok(null);
   if (!built.ok && (publishers ?? builders) === undefined) {
@@ -39,7 +39,8 @@ export async function judgePackage(
   if (!built.ok) return built;
   const builder = built.value === null ? [] : [{ key: built.value.key }];
 
-  // The statement does not cover the manifest and its tenant, so without publishers the builder must have signed it.
+  // The statement does not cover the manifest and its tenant, so without publishers the builder must have signed the
+  // manifest.
   const published = checkPublisher(publishers ?? builder, signatures.value, file);
   if (!published.ok) return published;
 
@@ -55,8 +56,8 @@ export async function judgePackage(
 }
 
 /**
- * The checks of a build from the binding's own source. The binding says who may select and build it, so `publishers`
- * and `builders` do not apply. It has no SBOM, so a rule about one refuses it.
+ * Checks a build from the binding's own source. The binding controls who may select and build it, so `publishers` and
+ * `builders` do not apply. Such a build has no SBOM, so an SBOM rule refuses it.
  */
 export function judgeOwnBuild(policy: NamedTrust, plan: AnyPlan): Outcome<TrustFacts> {
   const { trust } = policy;

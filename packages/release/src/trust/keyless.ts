@@ -9,13 +9,14 @@ import { type Attestation, attestationOf, SIGNATURE_PREDICATE } from './attestat
 type Package = { readonly digest: Digest; readonly manifest: Uint8Array };
 
 /**
- * What opens Sigstore bundles against a trusted root, without a network. Throws if the root is none. The library is
- * given no identity to check, because it takes one as an unanchored pattern.
+ * Returns a function that verifies Sigstore bundles against a trusted root, offline. Throws if the root is invalid. No
+ * identity is passed to the library, because it would treat one as an unanchored pattern.
  */
 export function bundleOpener(root: unknown): (bytes: Uint8Array, about: Package) => Attestation | string {
   const material = toTrustMaterial(TrustedRoot.fromJSON(root));
   if (material.certificateAuthorities.length === 0) throw new Error('it names no certificate authority');
-  // A private Sigstore may run without logs. A signed time is always needed: the certificate lives for minutes.
+  // A private Sigstore may run without logs. A signed timestamp is always required, because the certificate is valid
+  // only for minutes.
   const verifier = new Verifier(material, {
     tlogThreshold: Math.min(1, material.tlogs.length),
     ctlogThreshold: Math.min(1, material.ctlogs.length),

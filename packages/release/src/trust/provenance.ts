@@ -7,11 +7,11 @@ import { type PackageEvidence, type TrustFacts, tomlEntry } from './facts.ts';
 import type { TrustPolicy } from './schema.ts';
 import type { Signatures } from './signatures.ts';
 
-/** Where a build's bytes come from, by git's proof here or by a trusted builder's word. */
+/** Where a build's bytes come from, as proven by Git here or attested by a trusted builder. */
 export interface BuildOrigin {
   readonly source: string;
   readonly ref: string;
-  /** The files were brought, so nobody vouches that they come from the source. */
+  /** The files were built externally, so nothing proves that they come from the source. */
   readonly prebuilt: boolean;
 }
 
@@ -35,8 +35,8 @@ const invalid = (because: string): Outcome<never> =>
   refused(refusal('provenance-invalid', `The provenance of the package ${because}.`));
 
 /**
- * The builder that the provenance names is in the policy, and its key signed both provenance and statement. Gives that
- * key too, because what it attests about the package counts.
+ * Checks that the builder in the provenance is in the policy, and that its key signed both provenance and statement.
+ * Also returns that key, because its attestations about the package are trusted.
  */
 export function checkProvenance(
   trust: TrustPolicy,
@@ -83,7 +83,7 @@ function untrusted(trust: TrustPolicy, builder: { id: string; key: string }, fil
   return refused(refusal('builder-untrusted', reason, { remedy }));
 }
 
-/** `sources` and `refs`, compared whole. */
+/** Checks `sources` and `refs` by exact match. */
 export function checkOrigin(trust: TrustPolicy, origin: BuildOrigin, file: string): Outcome<TrustFacts> {
   const { source, ref, prebuilt } = origin;
   if (prebuilt) {

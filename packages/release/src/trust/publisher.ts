@@ -6,7 +6,7 @@ import type { Signatures } from './signatures.ts';
 
 const SHOWN_LIMIT = 3;
 
-/** Names are compared whole: `…/release@refs/heads/main-2` is not `…/release@refs/heads/main`. */
+/** Names must match exactly: `…/release@refs/heads/main-2` is not `…/release@refs/heads/main`. */
 export const isAmong = (trusted: readonly Publisher[], who: Publisher): boolean =>
   trusted.some((one) =>
     'key' in one
@@ -14,7 +14,10 @@ export const isAmong = (trusted: readonly Publisher[], who: Publisher): boolean 
       : 'issuer' in who && one.issuer === who.issuer && one.subject === who.subject,
   );
 
-/** One of `trusted` signed the package. An attestation of another kind, such as a scan, publishes nothing. */
+/**
+ * Checks that one of `trusted` signed the package. Another kind of attestation, such as a scan, does not count as a
+ * signature.
+ */
 export function checkPublisher(
   trusted: readonly Publisher[],
   { verified, ignored }: Signatures,

@@ -14,7 +14,10 @@ const FORM = new RegExp(
   'i',
 );
 
-/** `null` for what is no package URL. The subpath is dropped: a part of a package counts as the package. */
+/**
+ * Returns `null` if the text is not a package URL. The subpath is dropped, because a part of a package counts as the
+ * package.
+ */
 export function parsePurl(text: string): Purl | null {
   if (text.length > PURL_LIMIT) return null;
   const { type, path, version, query = '' } = FORM.exec(text.trim())?.groups ?? {};
@@ -25,22 +28,22 @@ export function parsePurl(text: string): Purl | null {
     return key === undefined || value === undefined ? [] : [[key.toLowerCase(), decoded(value)] as const];
   });
   return {
-    // PyPI takes runs of these three characters as the same name.
+    // PyPI treats any run of these three characters as the same separator.
     name: whole.startsWith('pypi/') ? whole.replace(/[-_.]+/g, '-') : whole,
     version: version === undefined ? null : decoded(version),
     qualifiers: new Map(pairs),
   };
 }
 
-/** Whether a rule is a package URL that can match: a pattern or a range would forbid nothing, and nobody would see. */
+/** Whether a rule is a package URL that can match. A pattern or a range would silently forbid nothing. */
 export function isExactPurl(text: string): boolean {
   const purl = parsePurl(text);
   return purl !== null && !/[*<>^|\s]|@$/.test(purl.name) && !/^[~=]|[*<>^|,\s]|\.x$/.test(purl.version ?? '');
 }
 
 /**
- * Whether a rule covers a component of the same name. A rule without a version covers all versions. What the
- * component leaves unsaid counts against it.
+ * Whether a rule covers a component with the same name. A rule without a version covers all versions. A version or
+ * qualifier that the component omits counts as a match.
  */
 export function covers(rule: Purl, component: Purl): boolean {
   const fits = (wanted: string | null, found: string | null | undefined): boolean =>

@@ -9,7 +9,7 @@ import type { Signatures } from './signatures.ts';
 
 const SHOWN_LIMIT = 5;
 
-/** Only an SBOM that one of `trusted` signed counts. If there are several, none may list what is forbidden. */
+/** Only an SBOM that one of `trusted` signed counts. If there are several, none may list a forbidden component. */
 export function checkSbom(
   rules: NonNullable<TrustPolicy['sbom']>,
   trusted: readonly Publisher[],

@@ -11,7 +11,7 @@ export const rawPublicKey = z
   .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'a public key as idunn key show prints it: 32 bytes in base64');
 const name = z.string().min(1).max(1_024);
 
-/** An empty list would read as "anybody" to some people and as "nobody" to others. */
+/** An empty list is refused, because some users would read it as "anybody" and others as "nobody". */
 const some = <T extends z.ZodType>(entry: T) =>
   z.array(entry).min(1, 'at least one entry; leave the line out for no rule').max(ENTRY_LIMIT).optional();
 
@@ -45,5 +45,5 @@ export const trustSchema = z
   });
 
 export type TrustPolicy = z.infer<typeof trustSchema>;
-/** Who signed: a raw Ed25519 public key in base64, or the identity in a Sigstore certificate. */
+/** A signer: a raw Ed25519 public key in base64, or the identity in a Sigstore certificate. */
 export type Publisher = z.infer<typeof publisher>;

@@ -4,17 +4,20 @@ import { ATTESTATION_TYPE, type Attestation, openKeyed } from './attestation.ts'
 import type { PackageEvidence } from './facts.ts';
 import type { TrustPolicy } from './schema.ts';
 
-/** Both spellings of the media type begin so: `….bundle.v0.3+json` and `….bundle+json;version=0.2`. */
+/** Both spellings of the media type have this prefix: `….bundle.v0.3+json` and `….bundle+json;version=0.2`. */
 const BUNDLE_TYPE = 'application/vnd.dev.sigstore.bundle';
 const ROOT_LIMIT_BYTES = 2 ** 20;
 
 export interface Signatures {
   readonly verified: readonly Attestation[];
-  /** For each signature that counts for nothing, why. Whoever may push can add one, so none of them refuses. */
+  /**
+   * The reason why each ignored signature does not count. Anyone who may push can add a signature, so a bad one never
+   * causes a refusal.
+   */
   readonly ignored: readonly string[];
 }
 
-/** Verifies every signature among the referrers. Refused as `trusted-root-unreadable`. */
+/** Verifies every signature among the referrers. An unusable trusted root is refused as `trusted-root-unreadable`. */
 export async function verifySignatures(trust: TrustPolicy, held: PackageEvidence): Promise<Outcome<Signatures>> {
   const keyless = trust.trusted_root === undefined ? ok(null) : await openerOf(trust.trusted_root);
   if (!keyless.ok) return keyless;

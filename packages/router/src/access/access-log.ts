@@ -4,11 +4,11 @@ import { type Log, whereOf } from '../log.ts';
 import { accessFiles } from './format.ts';
 
 export const ACCESS_LIMITS = {
-  /** A file that has grown beyond it replaces the one before. */
+  /** A file that exceeds this size is rotated, replacing the previous one. */
   fileBytes: 8 * 1_048_576,
-  /** Of all targets together. While so much waits for the disk, further lines are dropped and counted. */
+  /** The buffer limit across all targets. While it is reached, further lines are dropped and counted. */
   waitingBytes: 1_048_576,
-  /** Lines are written once so many bytes wait, or after so long. */
+  /** Lines are written once this many bytes are buffered, or after this delay. */
   batchBytes: 65_536,
   batchMs: 200,
 };
@@ -28,8 +28,8 @@ interface Waiting {
 }
 
 /**
- * The access logs of all targets. No request waits for it. One write is under way at a time, so a disk that hangs takes
- * one thread of the pool, and the router's state has the others.
+ * The access logs of all targets. Requests never wait for them. Only one write runs at a time, so a hung disk blocks
+ * one thread of the pool and leaves the others for saving the router's state.
  */
 export class AccessLog {
   readonly #options: AccessLogOptions;
@@ -45,7 +45,7 @@ export class AccessLog {
     this.#limits = options.limits ?? ACCESS_LIMITS;
   }
 
-  /** `line` is ASCII, and has its line end. */
+  /** `line` is ASCII and includes its newline. */
   add(target: string, line: string): void {
     const waiting = this.#of(target);
     if (this.#bytes >= this.#limits.waitingBytes) {
@@ -106,7 +106,7 @@ export class AccessLog {
     }
   }
 
-  /** The file is opened for each batch: a successor writes it too for a while, and a removal deletes it. */
+  /** Opens the file for each batch, because a successor also writes it for a while and a removal deletes it. */
   async #append(target: string, text: string): Promise<void> {
     const { directory } = this.#options;
     const [current, earlier] = accessFiles(directory, target);

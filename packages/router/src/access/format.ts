@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 
 /**
- * An access log has one line for each request, with tabs between the fields: the wall clock at its end in milliseconds,
- * client, method, host, path, status, bytes of the body, and microseconds. A line of two fields counts dropped ones.
+ * An access log has one tab-separated line for each request: wall-clock end time in milliseconds, client, method, host,
+ * path, status, body bytes, and duration in microseconds. A line with two fields counts dropped lines.
  */
 export type AccessRecord =
   | {
@@ -17,7 +17,7 @@ export type AccessRecord =
     }
   | { readonly atMs: number; readonly dropped: number };
 
-/** No target's name has a dot, so none has a directory of logs by this name. */
+/** Target names contain no dot, so this cannot collide with a target's log directory. */
 export const accessDirectory = (routerLog: string): string => join(dirname(routerLog), 'router.access');
 
 /** The file that is written, and the one before it. */
@@ -26,7 +26,7 @@ export function accessFiles(directory: string, target: string): readonly [curren
   return [file, `${file}.1`];
 }
 
-/** `null` for a line that a full disk or a crash has cut. */
+/** Returns `null` for a line that a full disk or a crash has truncated. */
 export function parseAccessLine(line: string): AccessRecord | null {
   const [, lostAt, dropped] = /^(\d{13})\tdropped (\d+)$/.exec(line) ?? [];
   if (dropped !== undefined) return { atMs: Number(lostAt), dropped: Number(dropped) };

@@ -7,9 +7,9 @@ import { type Answers, type Ask, asks, type Hello, isOperation, type Operation, 
 export interface OperationContext {
   readonly router: Router;
   readonly hello: Hello;
-  /** Begins the router's end. */
+  /** Begins the router's shutdown. */
   readonly stop: () => void;
-  /** What changes the router passes here, so that it can be held up while a successor takes over. */
+  /** Operations that change the router go through this gate, which pauses them while a successor takes over. */
   readonly gate: Gate;
   /** Hands over to a successor. */
   readonly succeed: (ask: Ask<'succeed'>) => Promise<Outcome<'succeeded'>>;
@@ -64,7 +64,7 @@ const handlers: Handlers = {
   'region-read': ({ router }) => router.membership.read((region) => ok(region.report())),
 };
 
-/** What changes nothing, or ends everything. */
+/** Operations that bypass the gate, because they change nothing or stop the router. */
 const PASSES: ReadonlySet<Operation> = new Set([
   'hello',
   'read',
@@ -76,7 +76,7 @@ const PASSES: ReadonlySet<Operation> = new Set([
   'succeed',
 ]);
 
-/** Carries out one request; a malformed one changes nothing. */
+/** Runs one request. A malformed request changes nothing. */
 export async function operate(context: OperationContext, op: string, ask: unknown): Promise<Outcome<unknown>> {
   if (!isOperation(op)) return refused(refusal('router-request-invalid', `The router knows no operation ${op}.`));
   const parsed = asks[op].safeParse(ask);

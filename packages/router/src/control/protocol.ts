@@ -15,7 +15,7 @@ import {
 } from '../region/schema.ts';
 import type { Published, RouterMetrics } from '../router.ts';
 
-/** Rises when a message changes its meaning; a driver and a router of different versions do not speak. */
+/** Raised when a message changes its meaning. A driver and a router with different versions refuse to talk. */
 export const PROTOCOL = 2;
 
 const route = z.string().min(1).max(256);
@@ -24,7 +24,7 @@ const nonce = z.string().min(16).max(256);
 
 const text = z.string().min(1).max(4_096);
 
-/** What may be asked, by operation. `hello` comes first on every connection. */
+/** The request schema of each operation. `hello` comes first on every connection. */
 export const asks = {
   hello: z.strictObject({ protocol: z.int(), fleet: z.string() }),
   read: z.strictObject({ route }),
@@ -77,13 +77,15 @@ export interface Hello {
   readonly protocol: number;
   readonly fleet: string;
   readonly pid: number;
-  /** Digest of the installed bytes that the router was started from, as its starter named them. */
+  /** The digest of the installed files that the router was started from, as given by the process that started it. */
   readonly build: string;
-  /** Activations whose process it is to be told by `identify`. Left out by builds that know no processes. */
+  /**
+   * Activations whose process the router still needs from `identify`. Omitted by builds that do not track processes.
+   */
   readonly unidentified?: readonly string[];
 }
 
-/** What is answered, by operation; `null` where there is no such route. */
+/** The reply type of each operation. `null` means that there is no such route. */
 export interface Answers {
   readonly hello: Hello;
   readonly read: RouteState | null;
@@ -107,14 +109,14 @@ export interface Answers {
   readonly 'reload-settings': 'reloaded';
   readonly metrics: RouterMetrics;
   readonly stop: 'stopping';
-  /** Never said: when the successor serves, the connection ends. */
+  /** Never sent: the connection closes once the successor is serving. */
   readonly succeed: 'succeeded';
   readonly 'region-join': 'joined';
   readonly 'region-leave': 'left';
   readonly 'region-peers': 'set';
   readonly 'region-edge': 'set';
   readonly 'region-remove': 'removed';
-  /** What the other router said, or why it said nothing. */
+  /** The other router's reply, or why there was none. */
   readonly 'region-ask': News | { readonly because: string };
   readonly 'region-read': RegionReport;
 }
@@ -131,7 +133,7 @@ export type Reply =
   | { readonly id: number; readonly ok: true; readonly value: unknown }
   | { readonly id: number; readonly ok: false; readonly refusal: Refusal };
 
-/** Sent to every connection that said hello. */
+/** Sent to every connection that has sent `hello`. */
 export interface Notice {
   readonly event: Exclude<RouteEvent, { kind: 'link' }> | StampHeard;
 }

@@ -9,16 +9,16 @@ import { type OperationContext, operate } from './operations.ts';
 import { requestSchema } from './protocol.ts';
 
 export interface Control {
-  /** Listens no more; connections stand. */
+  /** Stops listening. Existing connections stay open. */
   close(): void;
-  /** Ends the connections. */
+  /** Closes the connections. */
   end(): void;
 }
 
 /**
- * The control socket: lines of JSON, request ids, one reply each, and notices. Only its owner may connect. The caller
- * holds the fleet's router lock, so a socket file that is there already is a dead router's. Where the file is taken
- * away it is made again: the router outlives whoever else could bring it back within reach.
+ * The control socket: JSON lines with request ids, one reply for each request, and notices. Only its owner may connect.
+ * The caller holds the fleet's router lock, so an existing socket file is stale. If the file is deleted, the router
+ * recreates it, because it outlives every other process that could make it reachable again.
  */
 export async function listenForControl(
   path: string,
@@ -54,7 +54,7 @@ export async function listenForControl(
 async function listen(server: Server, path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   rmSync(path, { force: true });
-  // It is born without the bit to write for others, without which none can connect (main.ts).
+  // The umask (main.ts) creates the socket without write permission for others, so they can never connect.
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(path, () => {
@@ -77,7 +77,7 @@ function serve(socket: Socket, context: OperationContext, log: Log): void {
       if (op === 'hello' && outcome.ok) greeted = true;
       writeLine(socket, { id, ...outcome });
     } catch (error) {
-      // A fault of our own: the caller must look, it gets no answer.
+      // A bug in the router. Close without a reply, so that the caller has to read the state again.
       log.write('operation-fault', { op, error: String(error) });
       socket.destroy();
     }

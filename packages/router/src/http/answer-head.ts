@@ -14,13 +14,13 @@ export interface AnswerHead {
   readonly upgrade: string | null;
   readonly dated: boolean;
   readonly type: string | null;
-  /** The service says that it did nothing, so the request may go to another member. */
+  /** The service reports that it did nothing, so the request may go to another member. */
   readonly rejectedBeforeEffect: boolean;
 }
 
 const OK = 'HTTP/1.1 200 OK\r\n';
 
-/** Reads a whole head, given as Latin-1; `null` when it is malformed or its body could end in two places. */
+/** Parses a complete head, given as Latin-1. Returns `null` if it is malformed or its framing is ambiguous. */
 export function readAnswerHead(text: string): AnswerHead | null {
   if (!ANSWER_HEAD.test(text)) return null;
   const isOk = text.startsWith(OK);
@@ -30,7 +30,8 @@ export function readAnswerHead(text: string): AnswerHead | null {
   const fields = new Fields(text, lineEnd + 2, 'answer');
   const framing = framingOf(fields);
   if (framing === 'ambiguous' || (framing === 'chunked' && TAB_AFTER_CODING.test(text))) return null;
-  // A service that frames a body where there can be none may send it; HTTP/1.0 has no codings (RFC 9112, 6.1).
+  // A service that declares a body where none is allowed may also send it. HTTP/1.0 has no transfer codings (RFC 9112,
+  // 6.1).
   const isOdd = (status === 204 && framing !== null && framing !== 0) || (minor === 0 && fields.coding !== null);
   return {
     status,
@@ -46,11 +47,11 @@ export function readAnswerHead(text: string): AnswerHead | null {
   };
 }
 
-/** Whatever their framing fields say, these answers end with their head (RFC 9112, 6.3). */
+/** These responses have no body, regardless of their framing fields (RFC 9112, 6.3). */
 export const isBodiless = (method: string, status: number): boolean =>
   method === 'HEAD' || status === 204 || status === 304;
 
-/** Server-sent events without a length: the router can end them whole at any time. */
+/** Server-sent events without a length. The router can end such a stream cleanly at any time. */
 export const isEventStream = ({ type, framing }: AnswerHead): boolean =>
   typeof framing !== 'number' && /^text\/event-stream/i.test(type ?? '');
 
@@ -58,7 +59,7 @@ export const isEventStream = ({ type, framing }: AnswerHead): boolean =>
 function framingOf({ length, coding }: Fields): Framing | 'ambiguous' {
   if (coding === null) return length === null ? null : (lengthOf(length) ?? 'ambiguous');
   if (length !== null) return 'ambiguous';
-  // A service that copies the head of another's answer says `chunked` twice and means it once.
+  // A service that copies the head of an upstream response may send `chunked` twice but apply it once.
   if (coding === 'chunked' || listOf(coding).every((one) => one === 'chunked')) return 'chunked';
   // Any real coding would be lost when the body is framed anew.
   return coding.toLowerCase() === 'identity' ? null : 'ambiguous';

@@ -5,11 +5,11 @@ import { type Input, NO_BYTES, type Untaken } from './input.ts';
 
 const HOST = new Set(['host']);
 
-/** Finds the content and the end of one body (RFC 9112, 6.3 and 7.1). Nothing of its framing comes out. */
+/** Decodes one body and finds its end (RFC 9112, 6.3 and 7.1). The output contains no framing. */
 export class BodyReader {
   #next: 'content' | 'chunk-line' | 'chunk' | 'chunk-end' | 'trailers';
   #leftBytes: number;
-  /** The trailer lines once the body has ended, mostly none; `null` until then. */
+  /** The trailer lines, usually empty, once the body has ended. `null` until then. */
   trailers: string | null = null;
 
   /** With `null` everything is content, and the body never ends here. */
@@ -18,7 +18,9 @@ export class BodyReader {
     this.#leftBytes = framing === 'chunked' ? 0 : (framing ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Takes what belongs to the body and answers its content, which may be empty; `null` when it is malformed. */
+  /**
+   * Consumes the body's bytes from `input` and returns their content, which may be empty. Returns `null` if malformed.
+   */
   read(input: Input): Buffer | null {
     if (this.#next !== 'content') return this.#readChunks(input);
     const content = input.take(this.#leftBytes);
@@ -67,7 +69,10 @@ export class BodyReader {
   }
 }
 
-/** The lines that are passed on; `null` when malformed. A trailer frames and routes nothing (RFC 9110, 6.5.1). */
+/**
+ * Returns the trailer lines to forward, or `null` if malformed. A trailer must not affect framing or routing (RFC 9110,
+ * 6.5.1).
+ */
 export function readTrailers(section: string): string | null {
   if (section === '\r\n') return '';
   if (!TRAILERS.test(section)) return null;

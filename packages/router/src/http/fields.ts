@@ -31,7 +31,7 @@ const ROLES = {
 
 type Role = (typeof ROLES)[keyof typeof ROLES];
 
-/** Those names by their length, so that most other fields cost one comparison and no new string. */
+/** The same names indexed by length, so that most other fields cost one comparison and no new string. */
 const BY_LENGTH = Array.from({ length: 32 }, (_, length) =>
   Object.entries(ROLES)
     .filter(([name]) => name.length === length)
@@ -43,7 +43,7 @@ const KEEP_ALIVE: readonly string[] = ['keep-alive'];
 
 /** A field section, read once. Repeated fields are joined to a list (RFC 9110, 5.3). */
 export class Fields {
-  /** The lines that are passed on, as they came, each with its line end. */
+  /** The lines to forward, unchanged, each with its line ending. */
   readonly lines: string;
   /** What `Connection` lists, in lower case. */
   readonly options: readonly string[];
@@ -83,7 +83,7 @@ export class Fields {
       this.lines = lines;
     } else {
       this.options = listOf(connection);
-      // What `Connection` names is dropped (RFC 9110, 7.6.1), but a sender cannot take away whom a request is for.
+      // Drop the fields that `Connection` names (RFC 9110, 7.6.1), but never `Host`.
       this.lines = without(lines, new Set(this.options.filter((name) => name !== 'host')));
     }
   }
@@ -138,7 +138,10 @@ export class Fields {
 
 const joined = (before: string | null, value: string): string => (before === null ? value : `${before}, ${value}`);
 
-/** Names are compared without case (RFC 9110, 5.1). In a token the bit 0x20 makes a letter only of a letter. */
+/**
+ * Compares names case-insensitively (RFC 9110, 5.1). In a token, setting bit 0x20 never turns a non-letter into a
+ * letter.
+ */
 function knownAt(text: string, at: number, colon: number): { readonly name: string; readonly role: Role } | null {
   const length = colon - at;
   for (const known of BY_LENGTH[length] ?? []) {

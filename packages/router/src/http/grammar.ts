@@ -19,7 +19,7 @@ export const CHUNK_LINE = new RegExp(`^0*[\\da-fA-F]{1,13}(?:;${TOKEN}(?:=(?:${T
 /** RFC 9110, 5.5 lets a tab follow `chunked`, but Node then reads another coding, and so another body. */
 export const TAB_AFTER_CODING = /^transfer-encoding:.*chunked *\t/im;
 
-/** How a body ends: after so many bytes, or with its last chunk. `null`: the head does not say. */
+/** How a body ends: after this many bytes, or with its last chunk. `null` if the head does not specify it. */
 export type Framing = number | 'chunked' | null;
 
 /** One length in plain digits, too few to overflow (RFC 9110, 8.6); `null` for anything else, such as a list. */
@@ -38,7 +38,7 @@ export const listOf = (value: string): readonly string[] =>
     .split(',')
     .map((member) => trimmed(member, 0, member.length));
 
-/** A part of a text without spaces and tabs around it (RFC 9110, 5.6.3). `trim` would take a no-break space too. */
+/** A substring without surrounding spaces and tabs (RFC 9110, 5.6.3). `trim` would also remove a no-break space. */
 export function trimmed(text: string, begin: number, end: number): string {
   let from = begin;
   let to = end;
@@ -49,5 +49,5 @@ export function trimmed(text: string, begin: number, end: number): string {
 
 const isSpace = (code: number): boolean => code === 0x20 || code === 0x09;
 
-/** For what outlives its request: a slice of a head keeps the whole head in memory. */
+/** Copies a string that outlives its request, because a slice of a head keeps the whole head in memory. */
 export const copyOf = (slice: string): string => Buffer.from(slice, 'latin1').toString('latin1');

@@ -1,4 +1,4 @@
-/** gRPC says how a call ended in fields of its own, and its clients read no other body than its messages. */
+/** gRPC reports a call's result in its own fields, and its clients accept no body other than gRPC messages. */
 export const isGrpc = (contentType: string | null | undefined): boolean =>
   /^application\/grpc(?:$|[+;])/.test(contentType ?? '');
 
@@ -14,11 +14,14 @@ const BY_HTTP_STATUS: Readonly<Record<number, number>> = {
   504: DEADLINE_EXCEEDED,
 };
 
-/** The field lines that end a call which the router would otherwise answer with this status. */
+/** The gRPC status lines that the router sends in place of this HTTP status. */
 export const grpcStatusLines = (httpStatus: number, message: string): string =>
   `grpc-status: ${BY_HTTP_STATUS[httpStatus] ?? INTERNAL}\r\ngrpc-message: ${encodeURI(message)}\r\n`;
 
-/** The statuses that gRPC's own mapping to HTTP makes a 5xx: UNKNOWN, UNIMPLEMENTED, DATA_LOSS and these. */
+/**
+ * The statuses that gRPC's own mapping to HTTP turns into a 5xx: UNKNOWN (2), UNIMPLEMENTED (12), DATA_LOSS (15) and
+ * the named ones.
+ */
 const OF_THE_SERVER: ReadonlySet<number> = new Set([2, 12, 15, DEADLINE_EXCEEDED, INTERNAL, UNAVAILABLE]);
 
 /** How a call ended, by the field lines of its head and its trailers. */

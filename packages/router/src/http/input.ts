@@ -9,18 +9,20 @@ export interface Untaken {
   readonly because: 'incomplete' | 'too-long' | 'malformed';
 }
 
-/** What was read from a connection and is not yet taken. */
+/** The bytes that were read from a connection and not yet consumed. */
 export class Input {
   #bytes = NO_BYTES;
   #at = 0;
-  /** So much of an incomplete section was searched: one that comes byte by byte is searched only once. */
+  /**
+   * How much of an incomplete section was already searched, so that one arriving byte by byte is searched only once.
+   */
   #searched = 0;
 
   get length(): number {
     return this.#bytes.length - this.#at;
   }
 
-  /** The next byte, which stays. */
+  /** The next byte, without consuming it. */
   get first(): number | undefined {
     return this.#bytes[this.#at];
   }
@@ -30,7 +32,7 @@ export class Input {
     this.#at = 0;
   }
 
-  /** At most so many bytes, not copied. */
+  /** Consumes up to `most` bytes, without copying them. */
   take(most: number = this.length): Buffer {
     const length = Math.min(most, this.length);
     if (length === 0) return NO_BYTES;
@@ -59,14 +61,14 @@ export class Input {
     return this.takeSection(limitBytes);
   }
 
-  /** Lines up to and with an empty one, as Latin-1. */
+  /** Consumes lines up to and including an empty one, as Latin-1. */
   takeSection(limitBytes: number): string | Untaken {
     const bytes = this.#bytes;
     const from = this.#at + this.#searched;
     const end = bytes.indexOf(EMPTY_LINE, Math.max(this.#at, from - 3));
     if (end !== -1) return this.#takeText(end + EMPTY_LINE.length, limitBytes);
     if (this.length >= limitBytes) return { because: 'too-long' };
-    // Whoever ends lines with a line feed alone, or speaks TLS here, would wait for an answer in vain.
+    // Fail early: a client that ends lines with a bare LF, or sends TLS here, would otherwise wait in vain.
     for (let at = from; at < bytes.length; at++) {
       if (bytes[at] === LF && bytes[at - 1] !== CR) return { because: 'malformed' };
     }

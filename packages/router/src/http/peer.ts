@@ -1,14 +1,14 @@
 import { copyOf } from './grammar.ts';
 
 export interface Proxies {
-  /** Whether the route of this host and target believes what that address says about its own client. */
+  /** Whether the route for this host and target trusts the forwarding headers from this address. */
   isProxy(address: string, host: string, target: string): boolean;
 }
 
-/** Who tells a service about its client. */
+/** Builds the headers that describe the client to a service. */
 export type Forwarding = Pick<Peer, 'forwardedLines'>;
 
-/** The client's end of a connection, and what the router tells a service about it. */
+/** The client's end of a connection, and the forwarding headers that describe it to a service. */
 export class Peer {
   readonly #address: string;
   readonly #proto: 'http' | 'https';

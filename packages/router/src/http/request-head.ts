@@ -10,13 +10,13 @@ export interface RequestHead {
   /** Of HTTP/1.0 or 1.1. */
   readonly minor: 0 | 1;
   readonly host: string;
-  /** The fields for the service, who the client is included, without framing and connection. */
+  /** The fields for the service, including the forwarding headers, without framing and connection fields. */
   readonly lines: string;
   readonly framing: Framing;
   readonly hasBody: boolean;
   /** Whether another request may follow on the client's connection. */
   readonly persistent: boolean;
-  /** The protocol that the client asks to go on with. */
+  /** The protocol that the client asks to upgrade to. */
   readonly upgrade: string | null;
   /** The client may wait for `100 Continue` before it sends its body. */
   readonly expectsContinue: boolean;
@@ -29,7 +29,9 @@ export type RequestFault =
   | 'request-unforwardable'
   | 'request-upgrade-unsupported';
 
-/** Reads a whole head, given as Latin-1. What a service could read in another way than the router is a fault. */
+/**
+ * Parses a complete head, given as Latin-1. Rejects anything that a service could parse differently from the router.
+ */
 export function readRequestHead(text: string, peer: Forwarding): RequestHead | RequestFault {
   if (!REQUEST_HEAD.test(text)) return 'request-malformed';
   const space = text.indexOf(' ');
@@ -55,7 +57,7 @@ export function readRequestHead(text: string, peer: Forwarding): RequestHead | R
     host,
     lines:
       fields.lines + (fields.hosts === 0 ? 'Host: \r\n' : '') + peer.forwardedLines(host, target, fields.forwarded),
-    // A request without a body says so where its method could have one (RFC 9110, 8.6).
+    // A request without a body gets `Content-Length: 0` if its method could have one (RFC 9110, 8.6).
     framing: framing ?? (BODILESS.has(method) ? null : 0),
     hasBody,
     persistent: fields.persists(minor),
@@ -72,7 +74,7 @@ export function requestText(head: RequestHead, persistent: boolean): string {
   return `${head.method} ${head.target} HTTP/1.1\r\n${head.lines}${framingLine(head.framing)}${last}`;
 }
 
-/** A whole URL counts when its authority is the one that Host names, and goes on as a path (RFC 9112, 3.2.2). */
+/** Accepts an absolute URL if its authority matches Host, and forwards it as a path (RFC 9112, 3.2.2). */
 function targetOf(url: string, host: string): string | null {
   if (url[0] === '/' || url === '*') return url;
   const [, authority, rest = ''] = /^https?:\/\/([\w.:[\]%~-]+)([/?].*)?$/i.exec(url) ?? [];
@@ -89,7 +91,10 @@ function framingOf({ length, coding }: Fields, minor: 0 | 1): Framing | RequestF
   return codings.length === 1 && codings[0] === 'chunked' ? 'chunked' : 'request-unforwardable';
 }
 
-/** An offer may be ignored (RFC 9110, 7.8). That of HTTP/2 is: its tunnel would carry requests past the router. */
+/**
+ * An upgrade offer may be ignored (RFC 9110, 7.8). Ignore an offer of HTTP/2, because its tunnel would let requests
+ * bypass the router.
+ */
 function upgradeOf({ upgrade, options }: Fields): string | null {
   if (upgrade === null || upgrade === '' || !options.includes('upgrade')) return null;
   return /\bh2c?\b/i.test(upgrade) ? null : upgrade;

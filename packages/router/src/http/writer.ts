@@ -26,7 +26,7 @@ export class Writer {
     this.#chunked = chunked;
   }
 
-  /** `trailers` end the body. False when the source is to wait for `drain`. */
+  /** Passing `trailers` ends the body. Returns false if the source should wait for `drain`. */
   write(piece: Buffer, trailers: string | null): boolean {
     let before = this.#head;
     let after = '';

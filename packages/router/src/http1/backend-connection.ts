@@ -10,16 +10,16 @@ import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { listenTo } from '../proxy/socket.ts';
 
-/** What a connection tells its pool. */
+/** A connection's callbacks to its pool. */
 export interface ConnectionOwner {
-  /** It can carry the next request. */
+  /** The connection is free for the next request. */
   freed(connection: BackendConnection): void;
-  /** It will carry no more. */
+  /** The connection will carry no more requests. */
   removed(connection: BackendConnection): void;
   faulted(error: unknown): void;
 }
 
-/** A connection to a member in HTTP/1.1: one request after the other, never one ahead. */
+/** An HTTP/1.1 connection to a member. It carries one request at a time, without pipelining. */
 export class BackendConnection implements Backend {
   readonly #socket: Socket;
   readonly #owner: ConnectionOwner;
@@ -33,9 +33,9 @@ export class BackendConnection implements Backend {
   #endsWithConnection = false;
   #sentWhole = false;
   #mayBeStale = false;
-  /** False once the connection is to end with the answer that it carries. */
+  /** False if the connection must close after the current response. */
   reusable = true;
-  /** Sweeps of the pool that found it idle. */
+  /** How many sweeps of the pool found this connection idle. */
   idleSweeps = 0;
 
   constructor(socket: Socket, owner: ConnectionOwner) {
@@ -50,7 +50,9 @@ export class BackendConnection implements Backend {
     });
   }
 
-  /** A fault is that exchange's which had the connection when the event came, even if it has let go since. */
+  /**
+   * Reports a fault to the exchange that owned the connection when the event arrived, even if it has released it since.
+   */
   readonly #barrier: FaultBarrier =
     (act) =>
     (...args) => {
@@ -63,7 +65,7 @@ export class BackendConnection implements Backend {
       }
     };
 
-  /** A reset destroys the socket a turn before `close` says so. */
+  /** A reset destroys the socket one turn before the `close` event. */
   get isOpen(): boolean {
     return !this.#socket.destroyed;
   }
@@ -104,7 +106,7 @@ export class BackendConnection implements Backend {
 
   #received(bytes: Buffer): void {
     const events = this.#events;
-    // Bytes that nobody asked for must never become the next answer (RFC 9112, 6.3).
+    // Unsolicited bytes must never become the next response (RFC 9112, 6.3).
     if (events === null) return this.abort();
     this.#mayBeStale = false;
     this.#input.add(bytes);
@@ -120,7 +122,7 @@ export class BackendConnection implements Backend {
       if (head.status >= 200) this.#begin(head, events);
       else if (head.status === 101) this.#upgrade(head, events);
       else if (head.persistent) events.informed(head);
-      // Nothing counts after a message that ends its connection (RFC 9112, 9.6).
+      // Nothing is valid after a message that closes its connection (RFC 9112, 9.6).
       else this.#fail('malformed', 'interim answer closes');
     }
   }
@@ -140,7 +142,7 @@ export class BackendConnection implements Backend {
     events.answerBody(piece, body.trailers);
   }
 
-  /** Only a connection on which both messages are whole, with nothing behind them, is used again (RFC 9112, 9.3). */
+  /** Reuses the connection only if both messages are complete and no extra bytes follow (RFC 9112, 9.3). */
   #release(): void {
     const isClean = this.#sentWhole && this.#input.length === 0 && this.#socket.writableLength === 0;
     if (!this.reusable || !isClean) return this.abort();
@@ -150,7 +152,7 @@ export class BackendConnection implements Backend {
     this.#owner.freed(this);
   }
 
-  /** A service switches only when it was asked to, and names the protocol (RFC 9110, 7.8). */
+  /** A service may switch protocols only on request, and must name the protocol (RFC 9110, 7.8). */
   #upgrade(head: AnswerHead, events: BackendEvents): void {
     if (!this.#offersUpgrade || head.upgrade === null) return this.#fail('malformed', 'unexpected 101');
     this.#events = null;

@@ -25,8 +25,9 @@ const PHASE_MS = {
 } as const;
 
 /**
- * A client's connection in HTTP/1. A request begins once the answer before it is through: what follows a POST may build
- * on it (RFC 9112, 9.3.2). What nobody wants yet waits in the input, up to a limit; then the socket is not read.
+ * A client's HTTP/1 connection. A request starts only after the previous response is complete, because a request may
+ * depend on an earlier POST (RFC 9112, 9.3.2). Input that is not needed yet is buffered up to a limit, and then reading
+ * pauses.
  */
 export class ClientConnection implements ClientSide, Connection {
   readonly passes: number;
@@ -41,14 +42,14 @@ export class ClientConnection implements ClientSide, Connection {
   #advancing = false;
   #request: RequestHead | null = null;
   #events: ClientEvents | null = null;
-  /** Until the request's body has ended, which may be after its answer. */
+  /** Set until the request's body has ended, which may be after the response. */
   #body: BodyReader | null = null;
   #bodyWanted = false;
   #awaitsContinue = false;
   #answerBody: 'framed' | 'until-close' | 'none' = 'none';
   #saidClose = false;
 
-  /** `passed`: the other end is a router of the region, which passes requests on. */
+  /** `passed` is set if the peer is another router of the region that forwards requests. */
   constructor(socket: Socket, host: ConnectionHost, passed?: { readonly passes: number; readonly peer: Forwarding }) {
     this.passes = passed?.passes ?? 0;
     this.#socket = socket;
@@ -83,13 +84,13 @@ export class ClientConnection implements ClientSide, Connection {
     this.#advance();
   }
 
-  /** The socket is read on until the input is full, so that a client that leaves meanwhile is seen to. */
+  /** Keeps reading the socket until the input buffer is full, to notice a client that disconnects meanwhile. */
   pause(): void {
     this.#bodyWanted = false;
   }
 
   inform({ status, statusLine, lines }: AnswerHead): void {
-    // HTTP/1.0 knows no interim answers (RFC 9110, 15.2). They do not pile up for a client that does not read.
+    // HTTP/1.0 has no interim responses (RFC 9110, 15.2). Also drop them for a client that does not read.
     if (this.#request?.minor !== 1 || this.#socket.writableNeedDrain) return;
     if (status === 100) this.#awaitsContinue = false;
     this.#socket.write(`${statusLine}${lines}\r\n`, 'latin1');
@@ -99,7 +100,7 @@ export class ClientConnection implements ClientSide, Connection {
     const request = this.#request;
     const length = typeof head.framing === 'number' ? head.framing : null;
     if (isBodiless(request?.method ?? 'GET', head.status)) this.#answerBody = 'none';
-    // HTTP/1.0 knows no chunks (RFC 9112, 6.1). Any other client sees by them whether the body is whole.
+    // HTTP/1.0 has no chunks (RFC 9112, 6.1). Other clients use them to see whether the body is complete.
     else this.#answerBody = length === null && request?.minor === 0 ? 'until-close' : 'framed';
     const framing = length ?? (this.#answerBody === 'framed' ? 'chunked' : null);
     this.#saidClose = !this.#carriesAnother(rest === 'unwanted');
@@ -146,7 +147,7 @@ export class ClientConnection implements ClientSide, Connection {
   #carriesAnother(restUnwanted: boolean): boolean {
     const request = this.#request;
     if (this.#state !== 'open' || request?.persistent !== true || this.#answerBody === 'until-close') return false;
-    // What came behind an offer that is declined may be in the offered protocol (RFC 9110, 7.8).
+    // Bytes that follow a declined upgrade may be in the offered protocol (RFC 9110, 7.8).
     if (request.upgrade !== null && this.#input.length > 0) return false;
     // The rest of the body may never come, or is not wanted (RFC 9110, 10.1.1, 15.5.9 and 15.5.14).
     return this.#body === null || !(this.#awaitsContinue || restUnwanted);
@@ -190,7 +191,7 @@ export class ClientConnection implements ClientSide, Connection {
       if (this.#bodyWanted) this.#readBody(this.#body);
       return this.#body === null ? 'go-on' : 'wait';
     }
-    // Answers would pile up for a client that sends requests ahead and does not read.
+    // Responses would pile up for a client that pipelines requests and does not read.
     if (this.#request !== null || this.#socket.writableNeedDrain) return 'wait';
     const text = this.#input.takeHead(this.passes === 0 ? LIMITS.clientHeaderBytes : LIMITS.passedHeaderBytes);
     if (typeof text !== 'string') {
@@ -215,7 +216,7 @@ export class ClientConnection implements ClientSide, Connection {
   #readBody(body: BodyReader): void {
     const piece = body.read(this.#input);
     if (piece === null) {
-      // Nobody knows where the next request begins (RFC 9112, 6.3).
+      // The start of the next request is now unknown (RFC 9112, 6.3).
       this.#state = 'last-request';
       return this.#events === null ? this.#end('linger') : this.#events.requestMalformed();
     }
@@ -228,7 +229,7 @@ export class ClientConnection implements ClientSide, Connection {
     if (this.#request === null) {
       if (!this.#socket.writableNeedDrain) this.#end('when-flushed');
     } else if (this.#body !== null && this.#bodyWanted) {
-      // The body is incomplete, and no service may take it for whole (RFC 9112, 8).
+      // The body is incomplete, and the service must not treat it as complete (RFC 9112, 8).
       this.#state = 'last-request';
       this.#events?.requestMalformed();
     } else if (this.halfClosed) this.#events?.clientHalfClosed();

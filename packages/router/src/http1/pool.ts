@@ -6,10 +6,10 @@ import { faultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
 
-/** An idle connection ends at this sweep; one more would fit into `backendIdleMs`. */
+/** An idle connection is closed at this sweep. One more sweep would fit into `backendIdleMs`. */
 const IDLE_SWEEPS = 4;
 
-/** The HTTP/1.1 connections to one member. None is made before its request; the last one freed is used first. */
+/** The HTTP/1.1 connections to one member. They are opened on demand, and the most recently freed is reused first. */
 export class Http1Pool implements Pool, ConnectionOwner {
   readonly faulted: (error: unknown) => void;
   readonly #dial: () => Socket;
@@ -27,7 +27,7 @@ export class Http1Pool implements Pool, ConnectionOwner {
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
     const idle = this.#idle.pop();
     const connection = idle?.isOpen === true && !fresh ? idle : this.#connect();
-    // A new connection takes the place of an idle one, so there are never more than requests were open at once.
+    // A new connection replaces an idle one, so the pool never exceeds the peak of concurrent requests.
     if (idle !== connection) idle?.abort();
     connection.send(head, events);
     return connection;
@@ -55,7 +55,8 @@ export class Http1Pool implements Pool, ConnectionOwner {
     const socket = this.#dial();
     const connection = new BackendConnection(socket, this);
     this.#all.add(connection);
-    // A service that serves one connection at a time would keep this one waiting for as long as another is in use.
+    // If this connection gets no reply, retire the others: a service that serves one connection at a time would keep it
+    // waiting.
     const withdraw = this.#after(LIMITS.backendMuteMs, () => {
       if (socket.bytesRead > 0) return;
       const wasReusable = this.#all.delete(connection);

@@ -22,7 +22,7 @@ export class BackendStream implements Backend {
   readonly #session: ClientHttp2Session;
   #events: BackendEvents | null;
   #mayBeStale: boolean;
-  /** All of the answer has come, though it may not be read yet. */
+  /** The whole response has arrived, though it may not be read yet. */
   #arrived = false;
 
   constructor(session: ClientHttp2Session, head: RequestHead, events: BackendEvents) {
@@ -39,7 +39,7 @@ export class BackendStream implements Backend {
       ':path': head.target,
       ...(head.host === '' ? {} : { ':authority': head.host }),
       ...(typeof head.framing === 'number' ? { 'content-length': head.framing } : {}),
-      // gRPC servers insist on it (RFC 9113, 8.2.2).
+      // gRPC servers require this (RFC 9113, 8.2.2).
       te: 'trailers',
     };
     this.stream = session.request(headers, { endStream: !head.hasBody, waitForTrailers: head.framing === 'chunked' });
@@ -50,7 +50,8 @@ export class BackendStream implements Backend {
       else if (answer.status < 200) this.#events?.informed(answer);
       else this.#answered(answer, (flags & END_STREAM) !== 0);
     });
-    // What has come would be lost with the connection, so it waits for no slow client. It is one window at most.
+    // Read a complete response without waiting for a slow client, or it would be lost with the connection. It is at
+    // most one window.
     onEndStream(this.stream, () => {
       this.#arrived = true;
       if (this.stream.isPaused()) this.stream.resume();
@@ -79,7 +80,7 @@ export class BackendStream implements Backend {
   }
 
   #answered(head: AnswerHead, isWhole: boolean): void {
-    // The status of a call is in its trailers, and only a body without a length carries trailers on.
+    // A gRPC call's status is in its trailers, and only a body without a length can forward trailers.
     this.#events?.answered(isGrpc(head.type) ? { ...head, framing: null } : head);
     const framing = isBodiless(this.#method, head.status) ? 0 : head.framing;
     readBody(this.stream, framing, this.#barrier, {
@@ -99,7 +100,7 @@ export class BackendStream implements Backend {
   }
 
   #lost(): void {
-    // A stream gets its number once there is a connection.
+    // A stream gets its id only once there is a connection.
     if (this.stream.pending) this.#fail('unreachable', 'no connection');
     else if (this.stream.rstCode === REFUSED_STREAM) this.#fail('unprocessed', 'refused stream');
     else

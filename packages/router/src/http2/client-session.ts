@@ -20,7 +20,7 @@ export class ClientSession implements Connection {
 
   constructor(socket: Socket, host: ConnectionHost) {
     const peer = new Peer(socket.remoteAddress ?? 'unknown', 'https', socket.localPort ?? 0, host, '2');
-    // HTTP/2 closes streams by halves, and never its connection.
+    // HTTP/2 half-closes streams, but never the connection.
     socket.allowHalfOpen = false;
     this.#socket = socket.on('error', ignore);
     this.#session = http2().performServerHandshake(socket, SESSION_OPTIONS);
@@ -41,8 +41,8 @@ export class ClientSession implements Connection {
   }
 
   /**
-   * A stream that crosses GOAWAY is refused, and not every client sends it again (RFC 9113, 6.8). So GOAWAY waits for
-   * a while to go with the only answer that the client expects, when a new stream is least likely.
+   * A stream that races with GOAWAY is refused, and not every client retries it (RFC 9113, 6.8). So GOAWAY is delayed
+   * for a while, to go out with the client's only outstanding response. A new stream is least likely then.
    */
   close(idle: 'now' | 'after-answer'): void {
     this.#closing = true;
@@ -52,7 +52,7 @@ export class ClientSession implements Connection {
   sweep(nowMs: number): void {
     if (this.#closing && nowMs - (this.#closingSinceMs ??= nowMs) >= LIMITS.http2GoawayMs) this.#session.close();
     if (this.#streams > 0) return;
-    // A stream is closed when the kernel has its last byte; a slow client reads on for long after that.
+    // A stream is closed once the kernel has its last byte, but a slow client may read for long after that.
     const phase = this.#session.closed || this.#session.destroyed ? 'lingering' : 'idle';
     if (this.#phaseClock.elapsedMs(phase, nowMs) <= LIMITS.clientIdleMs) return;
     if (phase === 'idle') this.#session.close();

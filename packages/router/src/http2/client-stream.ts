@@ -72,7 +72,7 @@ export class ClientStream implements ClientSide {
   }
 
   inform({ status, lines }: AnswerHead): void {
-    // Headers know no flow control, so their number is limited.
+    // Headers have no flow control, so their number is limited.
     if (!this.#isOpen || (this.#stream.sentInfoHeaders?.length ?? 0) >= LIMITS.http2InterimAnswers) return;
     this.#stream.additionalHeaders({ ...headersOf(lines), ':status': status });
   }
@@ -100,18 +100,20 @@ export class ClientStream implements ClientSide {
     return !this.#stream.closed && !this.#stream.destroyed;
   }
 
-  /** An answer without a body is one frame: gRPC reads the status of a failed call only from there. */
+  /** Sends a response without a body as one frame, because gRPC reads the status of a failed call only from there. */
   #respond({ status, lines, framing }: AnswerHead, endStream: boolean): void {
     this.#unsent = null;
     const headers = headersOf(lines);
-    // Node sends no status beyond 599, which a client would take for a server's error (RFC 9110, 15).
+    // Node cannot send a status above 599. A client would treat one as a server error anyway (RFC 9110, 15).
     headers[':status'] = status > 599 ? 502 : status;
     if (typeof framing === 'number') headers['content-length'] = framing;
     this.#answering();
     this.#stream.respond(headers, { endStream, waitForTrailers: !endStream && typeof framing !== 'number' });
   }
 
-  /** The rest of the body is read and dropped, or the client is told to stop once it has the answer (RFC 9113, 8.1). */
+  /**
+   * Reads and drops the rest of the body, or asks the client to stop sending once it has the response (RFC 9113, 8.1).
+   */
   #answered(): void {
     const stream = this.#stream.resume();
     const giveUp = this.#barrier(() => this.abort());

@@ -3,8 +3,8 @@ import { readTrailers } from '../http/body-reader.ts';
 import { trimmed } from '../http/grammar.ts';
 
 /**
- * Names and values in turn as field lines of HTTP/1.1, without pseudo-headers. What comes by HTTP/2 is read by the same
- * strict parser as everything else (RFC 9113, 8.2.1).
+ * Converts alternating names and values to HTTP/1.1 field lines, without pseudo-headers. HTTP/2 input then goes through
+ * the same strict parser as all other input (RFC 9113, 8.2.1).
  */
 export function linesOf(raw: readonly string[]): string {
   let lines = '';
@@ -19,29 +19,32 @@ export function linesOf(raw: readonly string[]): string {
   return cookies.length === 0 ? lines : `${lines}cookie: ${cookies.join('; ')}\r\n`;
 }
 
-/** Node refuses line feeds already. Should one pass, the grammar refuses the NUL: it never begins a second line. */
+/**
+ * Node already rejects line feeds. If one gets through, it becomes a NUL, which the grammar rejects, so it cannot start
+ * a second line.
+ */
 const oneLine = (text: string): string => (text.includes('\n') ? '\0' : text);
 
-/** A request's head as HTTP/1.1 would have it (RFC 9113, 8.3.1). `chunked`: it has a body of no stated length. */
+/** A request's head in HTTP/1.1 form (RFC 9113, 8.3.1). `chunked` means that it has a body with no declared length. */
 export function requestTextOf(headers: IncomingHttpHeaders, raw: readonly string[], chunked: boolean): string {
   const { ':method': method = '', ':path': path = '/', ':authority': authority, host } = headers;
-  // A Host that differs from the authority makes two, which is refused.
+  // A Host that differs from the authority produces two Host lines, which the parser rejects.
   const hostLine = authority === undefined || authority === host ? '' : `Host: ${oneLine(authority)}\r\n`;
   const framing = chunked ? 'Transfer-Encoding: chunked\r\n' : '';
   return `${oneLine(`${method} ${path}`)} HTTP/1.1\r\n${hostLine}${linesOf(raw)}${framing}\r\n`;
 }
 
-/** `null` when they are malformed. */
+/** Returns `null` if the trailers are malformed. */
 export const trailersOf = (raw: readonly string[]): string | null => readTrailers(`${linesOf(raw)}\r\n`);
 
-/** Field lines as Node takes them. */
+/** Converts field lines to Node's header object. */
 export function headersOf(lines: string): OutgoingHttpHeaders {
   const headers = Object.create(null) as Record<string, string[]>;
   for (let at = 0; at < lines.length; ) {
     const colon = lines.indexOf(':', at);
     const next = lines.indexOf('\n', colon) + 1;
     const name = lines.slice(at, colon).toLowerCase();
-    // The one field of a connection that is left by now (RFC 9113, 8.2.2).
+    // The only connection-specific field that can remain at this point (RFC 9113, 8.2.2).
     if (name !== 'http2-settings') (headers[name] ??= []).push(trimmed(lines, colon + 1, next - 2));
     at = next;
   }

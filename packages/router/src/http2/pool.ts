@@ -23,7 +23,10 @@ export class Http2Pool implements Pool {
   readonly #dial: () => Socket;
   readonly #barrier: FaultBarrier;
   readonly #sessions = new Set<Pooled>();
-  /** What the service last said that one connection may carry at once; until then the usual least (6.5.2). */
+  /**
+   * The service's latest limit on concurrent streams for one connection. Until it sends one, the recommended minimum
+   * (RFC 9113, 6.5.2).
+   */
   #mostStreams = 100;
 
   constructor(address: ListenAddress, dial: () => Socket, barrier: FaultBarrier) {
@@ -47,7 +50,10 @@ export class Http2Pool implements Pool {
     return backend;
   }
 
-  /** A busy session ends with its last stream: `close` would refuse those that are not yet on the wire. */
+  /**
+   * A busy session is destroyed after its last stream, because `close` would refuse streams that are not yet on the
+   * wire.
+   */
   retire(): void {
     for (const { session, open } of this.#sessions) if (open === 0) session.destroy();
     this.#sessions.clear();

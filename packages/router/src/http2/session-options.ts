@@ -1,9 +1,9 @@
 import { LIMITS } from '../limits.ts';
 
-/** Loaded with the first session: a router without one does not pay for it. */
+/** Loaded with the first session, so that a router without HTTP/2 does not pay for it. */
 export const http2 = () => process.getBuiltinModule('node:http2');
 
-/** Of every session, with a client or with a service. */
+/** The options of every session, with a client or with a service. */
 export const SESSION_OPTIONS = {
   settings: {
     enablePush: false,
@@ -11,10 +11,10 @@ export const SESSION_OPTIONS = {
     initialWindowSize: LIMITS.http2StreamWindowBytes,
     maxHeaderListSize: LIMITS.backendHeaderBytes,
   },
-  // Each cookie is a field of its own; the bytes of a header are what is limited.
+  // Generous, because each cookie is a separate field. The real limit is the header's size in bytes.
   maxHeaderListPairs: 2_048,
   maxSendHeaderBlockLength: 2 * LIMITS.backendHeaderBytes,
   maxSessionMemory: LIMITS.http2SessionMegabytes,
-  // A field that comes twice is passed on twice.
+  // Forward repeated fields as they are.
   strictSingleValueFields: false,
 } as const;

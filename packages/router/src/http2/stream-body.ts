@@ -11,8 +11,8 @@ interface BodySink {
 }
 
 /**
- * Delivers what comes on a stream, unless the stream is paused. A body of another length than it said is malformed
- * (RFC 9113, 8.1.1): passed on in HTTP/1.1, it would run into the next message.
+ * Delivers a stream's data while the stream is not paused. A body that differs from its declared length is malformed
+ * (RFC 9113, 8.1.1). Forwarded in HTTP/1.1, it would run into the next message.
  */
 export function readBody(stream: Http2Stream, framing: Framing, barrier: FaultBarrier, sink: BodySink): void {
   let leftBytes = typeof framing === 'number' ? framing : null;
@@ -26,7 +26,7 @@ export function readBody(stream: Http2Stream, framing: Framing, barrier: FaultBa
     trailers = trailersOf(raw);
   };
   const end = (): void => {
-    // Node also says `end` of a stream that was reset, and of one whose connection is lost.
+    // Node also emits `end` for a stream that was reset or lost its connection.
     const isCut = stream.destroyed || (stream.closed && stream.rstCode !== 0);
     if (isCut || trailers === null || (leftBytes ?? 0) !== 0) sink.broken();
     else sink.piece(NO_BYTES, trailers);
@@ -35,8 +35,9 @@ export function readBody(stream: Http2Stream, framing: Framing, barrier: FaultBa
 }
 
 /**
- * Tells when the peer has ended its side in order (END_STREAM), even while the stream is paused. Node has no event for
- * that: it says the same `end` after a reset without an error, but has marked the stream closed before it pushes that.
+ * Calls `tell` when the peer ends its side cleanly (END_STREAM), even while the stream is paused. Node has no event for
+ * this. It emits the same `end` after a reset without an error, but in that case it marks the stream closed before it
+ * pushes the end.
  */
 export function onEndStream(stream: Http2Stream, tell: () => void): void {
   const push = stream.push.bind(stream);
@@ -46,7 +47,10 @@ export function onEndStream(stream: Http2Stream, tell: () => void): void {
   };
 }
 
-/** False when the source is to wait for `drain`. Trailers go out where the stream was opened with `waitForTrailers`. */
+/**
+ * Returns false if the source should wait for `drain`. Trailers are sent only if the stream was opened with
+ * `waitForTrailers`.
+ */
 export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, barrier: FaultBarrier): boolean {
   if (!stream.writable) return true;
   if (trailers === null) return writePiece(stream, piece);
@@ -57,5 +61,5 @@ export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string |
   return true;
 }
 
-/** `close` would end the body first, and the peer could take it for whole. */
+/** `close` would end the body first, and the peer could treat it as complete. */
 export const resetStream = (stream: Http2Stream): void => void stream.destroy(new Error('given up'));

@@ -1,4 +1,4 @@
-/** What takes the paths under a prefix. `''` takes every path. */
+/** Something that serves the paths under a prefix. `''` matches every path. */
 export interface Prefixed {
   readonly prefix: string;
 }
@@ -16,18 +16,19 @@ function isUnder(prefix: string, target: string): boolean {
   return (next === undefined || next === '/' || next === '?') && target.startsWith(prefix);
 }
 
-/** The target without a prefix that it is under; it still begins with a slash. */
+/** Removes a matching prefix from the target. The result still begins with a slash. */
 export function stripped(prefix: string, target: string): string {
   const rest = target.slice(prefix.length);
   return rest[0] === '/' ? rest : `/${rest}`;
 }
 
-/** A URL parser takes what follows two leading slashes for a host, and only the rest for the path. */
+/** A URL parser reads what follows two leading slashes as a host, and only the rest as the path. */
 export const beginsLikeHost = (target: string): boolean => target[1] === '/' || target[1] === '\\';
 
 /**
- * Whether a service could take the target for another prefix's. Services differ in what they decode, merge and drop, so
- * the router normalizes nothing: it passes a path on only if the most lenient readings agree with the literal one.
+ * Whether a service could read the target as belonging to another prefix. Services differ in what they decode, merge
+ * and drop, so the router normalizes nothing. It forwards a path only if the most lenient readings agree with the
+ * literal one.
  */
 export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): boolean {
   const query = target.indexOf('?');
@@ -44,6 +45,6 @@ export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): 
 
 const withoutParameters = (path: string): string => path.replace(/;[^/]*/g, '');
 
-/** However often the percent sign itself was encoded. */
+/** Decodes even if the percent sign itself was encoded many times. */
 const decoded = (path: string): string =>
   path.replace(/%(?:25)*([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));

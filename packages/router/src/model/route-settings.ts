@@ -14,8 +14,8 @@ const schema = z.object({
 });
 
 /**
- * What holds for a target's route whichever build serves. The daemon writes one file for each target that has any, and
- * the router reads it. It is no part of a snapshot, so a change needs no switch.
+ * Settings that apply to a target's route whichever build serves. The daemon writes one file for each target that has
+ * any, and the router reads it. They are not part of a snapshot, so a change needs no switch.
  */
 export type RouteSettings = z.infer<typeof schema>;
 export type PageName = 502 | 503 | 504 | 'maintenance';
@@ -24,7 +24,7 @@ export const routeSettingsDirectory = (stateFile: string): string => join(dirnam
 
 export const routeSettingsFile = (directory: string, target: string): string => join(directory, `${target}.json`);
 
-/** `null`: the target has no file. It throws for a file that cannot be read. */
+/** Returns `null` if the target has no file. Throws if the file cannot be read. */
 export function readRouteSettings(directory: string, target: string): RouteSettings | null {
   return unlessMissing(() => schema.parse(JSON.parse(readFileSync(routeSettingsFile(directory, target), 'utf8'))));
 }

@@ -127,7 +127,7 @@ const first = z
   .strictObject({ schema: z.literal('idunn.router-state/v1'), ...stateOf(firstContract) })
   .transform((state): RouterState => ({ ...state, schema: STATE_SCHEMA }));
 
-/** The state file, of this version or an earlier one; what is written is of this one. */
+/** Reads a state file of this or an earlier version. The router always writes the current version. */
 export const stateSchema: z.ZodType<RouterState> = z.union([current, first]);
 
 /** One line of the journal: the staged snapshot of this id is served from here on. */

@@ -5,7 +5,7 @@ import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { clashes, placesOf } from './place.ts';
 
-/** The process that a member's listener has to belong to, and its Unix socket where it has one in the port's place. */
+/** The process that must own a member's listener, and its Unix socket if it uses one instead of a port. */
 export type MemberProcess =
   | 'gone'
   | { readonly pid: number; readonly startTime: string; readonly bootId: string; readonly socket?: string };
@@ -13,11 +13,11 @@ export type MemberProcess =
 /** Routers of earlier builds kept members without their process. */
 export type StagedMember = RouteMember & { readonly process?: MemberProcess };
 
-/** As the route port knows it. */
+/** Converts to the form that the route port uses. */
 export const memberOf = ({ process, ...member }: StagedMember): RouteMember =>
   typeof process === 'object' && process.socket !== undefined ? { ...member, socket: process.socket } : member;
 
-/** One route's membership, whole and unchanging: what is staged, published and read back. */
+/** One route's complete, immutable membership: what is staged, published and read back. */
 export interface Snapshot {
   /** Digest of everything below with the route's name; the same content has the same id. */
   readonly stage: string;
@@ -43,10 +43,9 @@ export interface StageRequest {
 export type Routes = ReadonlyMap<string, RouteRecord>;
 
 /**
- * The snapshot that this request stages, or why not. A route belongs to the target that staged it first, and each name
- * of a listener to one route, so that no request can touch another target's (F9).
- *
- * `floor` is the highest generation of any route that was removed: a route that comes back never gets an old one again.
+ * Returns the snapshot that this request stages, or a refusal. A route belongs to the target that staged it first, and
+ * each name on a listener belongs to one route. So no request can touch another target's route (F9). `floor` is the
+ * highest generation of any removed route, so that a recreated route never reuses a generation.
  */
 export function decideStage(routes: Routes, floor: number, request: StageRequest): Outcome<Snapshot> {
   const { target, contract, members } = request;
@@ -69,7 +68,7 @@ export function decideStage(routes: Routes, floor: number, request: StageRequest
   return ok({ stage: stageId(target, generation, contract, members), generation, contract, members });
 }
 
-/** A route that has one of the wanted places in a way that cannot be shared. */
+/** Finds a route that uses one of the wanted addresses in a way that cannot be shared. */
 function placeHolder(routes: Routes, contract: RouteContract): { record: RouteRecord; address: string } | undefined {
   const wanted = placesOf(contract);
   for (const record of routes.values()) {
@@ -89,7 +88,7 @@ function stageId(target: string, generation: number, contract: RouteContract, me
 
 export type PublishDecision =
   | { readonly kind: 'switch'; readonly record: RouteRecord & { readonly served: Snapshot } }
-  /** It is what is served already: an earlier answer was lost (F8). */
+  /** This snapshot is already served, because an earlier reply was lost (F8). */
   | { readonly kind: 'served-already'; readonly served: Snapshot }
   | { readonly kind: 'unknown-stage' };
 
@@ -102,7 +101,7 @@ export function decidePublish(record: RouteRecord, stage: string): PublishDecisi
   return { kind: 'unknown-stage' };
 }
 
-/** The snapshot with the process of each member that had none, by activation. */
+/** Fills in the process of each member that has none, looked up by activation. */
 export function identified(
   snapshot: Snapshot | null,
   processes: Readonly<Record<string, MemberProcess>>,

@@ -7,18 +7,18 @@ import { BackendSocket, connectFailure } from './socket.ts';
 /** Why a member gets no requests. */
 export interface Absence {
   readonly because: string;
-  /** `ended`: only another member can follow. `busy`: for a moment, and nobody is told. */
+  /** `ended`: the process exited, so only another member can take over. `busy`: temporary, and not reported. */
   readonly kind: 'ended' | 'not-listening' | 'busy';
 }
 
 const ENDED: Absence = { kind: 'ended', because: 'its process has ended' };
-/** TCP would try again by itself; a Unix socket refuses. */
+/** TCP retries when the backlog is full, but a Unix socket refuses the connection. */
 const BUSY: Absence = { kind: 'busy', because: 'its backlog is full' };
 
 /**
- * Where a member listens. A port is anybody's once its program lets go of it, so nothing is written to a connection
- * unless the member's process held the listening socket before and after it was made (I2). That costs two `readlink`s
- * for each connection. A member whose process nobody named is connected to as it is.
+ * Where a member listens. Any process can take a port once its program releases it. So nothing is written to a
+ * connection unless the member's process held the listening socket both before and after connecting (I2). That costs
+ * two `readlink` calls for each connection. A member with no known process is connected to without this check.
  */
 export class BackendAddress {
   #member: StagedMember;
@@ -41,7 +41,7 @@ export class BackendAddress {
     this.#member = { ...this.#member, process };
   }
 
-  /** What can be seen without looking for its listener. */
+  /** Checks whether the process has exited, without searching for its listener. */
   get ended(): Absence | null {
     const { process } = this.#member;
     if (process === undefined) return null;
@@ -70,7 +70,7 @@ export class BackendAddress {
     return this.#looking;
   }
 
-  /** A connection under way. `absent` is told before it fails because the member does not listen. */
+  /** Starts a connection. If it fails because the member is not listening, `absent` is called first. */
   connect(absent: (absence: Absence) => void): Socket {
     const { backend, process } = this.#member;
     const socket = new BackendSocket(this.#timers);
@@ -86,11 +86,11 @@ export class BackendAddress {
     if (process !== 'gone' && process.socket !== undefined) {
       return this.ended === null ? connectPinned(process.socket, socket) : failConnect(socket, fail(ENDED));
     }
-    // Of several workers that listen, the one that was found may have made room for another.
+    // If several workers listen, the one found earlier may have been replaced.
     let before = this.#listener !== null && this.#holds(this.#listener) ? this.#listener : null;
     socket.check = () => (before !== null && this.#holds(before) ? null : fail(this.#lost()));
     if (before !== null) return socket.connect(backend);
-    // Node waits for a name to be looked up, and keeps what is written meanwhile.
+    // Use the DNS lookup to wait for the check: Node buffers writes until the lookup finishes.
     const lookup: LookupFunction = (_name, _options, found) =>
       void this.look().then((absence) => {
         before = this.#listener;
@@ -104,7 +104,7 @@ export class BackendAddress {
     if (typeof process !== 'object' || this.ended !== null) return this.ended;
     if (process.socket !== undefined) return (await accepts(process.socket)) ? null : this.#lost();
     const listener = await listenerOf({ pid: process.pid, activation }, backend.port);
-    // Again: the pid may have become another's meanwhile.
+    // Check again, because the pid may have been reused meanwhile.
     if (lives(process.pid, process.startTime) === 'no' || listener.kind === 'unknown') return this.#lost();
     if (listener.kind === 'other') return { because: `its port belongs to ${listener.who}`, kind: 'not-listening' };
     this.#listener = listener;

@@ -3,8 +3,8 @@ import type { Member } from './member.ts';
 import type { Upstream } from './upstream.ts';
 
 /**
- * The member with the fewest open requests and streams, so that one which hangs soon gets nothing. Equals take turns.
- * An absent member is never chosen, and `avoided` only if no other is there.
+ * Picks the member with the fewest open requests and streams, so that a hung member soon gets none. Ties go
+ * round-robin. It never picks an absent member, and picks `avoided` only if there is no other.
  */
 export function leastBusy(members: readonly Member[], turn: number, avoided: Upstream | null): Member | null {
   let best: Member | null = null;
@@ -30,7 +30,7 @@ export function stickyMember(members: readonly Member[], client: string): Member
   return best;
 }
 
-/** The members that take requests and are not shunned; all of them where there is no such member. */
+/** The members that take requests and are not shunned. If there is none, returns all members. */
 export function preferred(members: readonly Member[], shunned: readonly string[]): readonly Member[] {
   if (shunned.length === 0) return members;
   const well = members.filter(({ absence, identity }) => absence === null && !shunned.includes(identity.activation));

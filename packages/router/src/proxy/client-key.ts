@@ -2,26 +2,29 @@ import type { TrustsPeer } from './trusted-proxies.ts';
 
 const FORWARDED_FOR = '\nX-Forwarded-For: ';
 
-/** What stands for the client of a request. `by` is `client` or `cookie:NAME`; without that cookie, its address. */
+/**
+ * The key that identifies a request's client. `by` is `client` or `cookie:NAME`. Without that cookie, the key is the
+ * client's address.
+ */
 export function clientKey(by: string, lines: string, trusts: TrustsPeer): string {
   const cookie = by.startsWith('cookie:') ? cookieOf(lines, by.slice('cookie:'.length)) : null;
   return cookie ?? clientAddress(lines, trusts);
 }
 
 /**
- * The client of a request, from the line that the router wrote for the service: the last address that is no trusted
- * proxy. What stands before that one is the client's own word.
+ * The client's address, from the header that the router wrote for the service: the last address that is not a trusted
+ * proxy. Earlier addresses are only the client's own claim.
  */
 export function clientAddress(lines: string, trusts: TrustsPeer): string {
   const from = lines.lastIndexOf(FORWARDED_FOR) + FORWARDED_FOR.length;
   const list = lines.slice(from, lines.indexOf('\r', from));
-  // Most requests pass no other proxy, and the access log asks for each.
+  // Fast path: most requests come through no other proxy, and the access log calls this for every request.
   if (!list.includes(',') && !list.includes(':')) return list;
   const hops = list.split(',').map(bareAddress);
   return hops.findLast((hop, index) => hop !== '' && (index === 0 || !trusts(hop))) ?? hops.at(-1) ?? '';
 }
 
-/** Without the port that some proxies add, and in one spelling whichever family the socket is of. */
+/** Strips the port that some proxies add, and converts an IPv4-mapped address to plain IPv4. */
 export function bareAddress(hop: string): string {
   const text = hop.trim();
   const [, bracketed, dotted] = /^(?:\[(.+)\]|([\d.]+))(?::\d+)?$/.exec(text) ?? [];
@@ -37,7 +40,7 @@ export function cookieOf(lines: string, name: string): string | null {
   return null;
 }
 
-/** FNV-1a, then the last steps of MurmurHash3, so that neighbouring addresses lie far apart. */
+/** FNV-1a, then MurmurHash3's finalizer, so that neighbouring addresses get very different hashes. */
 export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

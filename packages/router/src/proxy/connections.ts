@@ -6,11 +6,11 @@ import type { Connection } from './sides.ts';
 export interface ConnectionSurroundings {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Told of a fault of our own in a connection, outside any exchange; that connection is ended. */
+  /** Called for an internal fault in a connection, outside any exchange. That connection is closed. */
   readonly faulted: (error: unknown) => void;
 }
 
-/** The connections on which one listener takes requests, held to their times. */
+/** Tracks one listener's client connections and enforces their timeouts. */
 export class Connections {
   readonly #surroundings: ConnectionSurroundings;
   readonly #connections = new Map<Socket, Connection>();

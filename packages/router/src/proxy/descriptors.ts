@@ -9,5 +9,7 @@ function openFilesLimit(): number {
   }
 }
 
-/** A held request needs one descriptor, and a second after the switch. A third of them stays for everything else. */
+/**
+ * A held request needs one descriptor, and a second after the switch. A third of the limit is left for everything else.
+ */
 export const AFFORDABLE_REQUESTS = Math.floor(openFilesLimit() / 3);

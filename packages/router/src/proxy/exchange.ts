@@ -27,9 +27,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #begunMs: number;
   #member: Upstream | null = null;
   #backend: Backend | null = null;
-  /** Once the client has the head. */
+  /** Set once the response head has been sent to the client. */
   #answer: AnswerHead | null = null;
-  /** The body of a rejection before effect, kept for the case that no new member comes. */
+  /** The body of a rejection before effect, kept in case no new member arrives. */
   #rejection: KeptBody | null = null;
   #tunnel: Tunnel | null = null;
   #waiter: Waiter | null = null;
@@ -81,7 +81,10 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#backend?.resume();
   }
 
-  /** The service is told, as it would be directly, and decides. Where none can be told, the client has gone. */
+  /**
+   * Forwards the half-close, so that the service decides as it would on a direct connection. If that is impossible,
+   * treats the client as gone.
+   */
   clientHalfClosed(): void {
     const isGone = this.#isWaiting || this.#backend?.halfClose === undefined;
     this.#waiter?.abandon();
@@ -116,12 +119,12 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     } else if (trailers !== null) this.#finish(piece, trailers);
     else if (!this.#client.write(piece, null)) {
       this.#backend?.pause();
-      // A client that reads no more must not keep a connection of the service for ever.
+      // A client that stops reading must not hold a connection to the service forever.
       this.#startTimer(this.#route.idleMs, 'request-late');
     }
   }
 
-  /** From here on bytes pass, and stay with this member. */
+  /** From here on, raw bytes are tunnelled, always to this member. */
   upgraded(head: AnswerHead, backend: Detached): void {
     this.#stopTimer();
     this.#backend = null;
@@ -150,9 +153,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     const member = this.#member;
     this.#backend = null;
     this.#leaveMember();
-    // A rejection whose body is lost is still a rejection: the request waits on.
+    // A rejection whose body is lost is still a rejection, so the request keeps waiting.
     if (this.#isWaiting) return;
-    // A service that was told that its client has closed its side may take it for gone.
+    // A service that saw the client's half-close may have treated the client as gone.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
     if (hasLeft) return this.#abort();
     const mayCross = member !== null && this.#placement?.mayCross(member, failure) === true;
@@ -178,7 +181,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
   }
 
-  /** An event stream ends whole, so that its client comes again at once; any other answer may end by itself. */
+  /** Ends an event stream cleanly, so that its client reconnects at once. Other responses are left to finish. */
   notice(): void {
     this.#barrier(() => {
       if (this.#tunnel !== null) this.#tunnel.notice();
@@ -189,7 +192,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   cut(): void {
     this.#barrier(() => {
       if (this.#tunnel !== null) this.#tunnel.cut();
-      // Rejected before effect: it waits on for the new member.
+      // The request was rejected before effect, so it keeps waiting for the new member.
       else if (this.#isWaiting) this.#leaveMember();
       else if (!this.#over) this.#refuse('request-cut-at-drain');
     })();
@@ -209,12 +212,15 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     }
   }
 
-  /** Made on demand: most exchanges never need it. */
+  /** Created on demand, because most exchanges never need it. */
   get #barrier(): FaultBarrier {
     return faultBarrier((error) => this.faulted(error));
   }
 
-  /** Once, but in a long hold until its time is over: each term that ends sends it to the old member again. */
+  /**
+   * A request is resent only once, except in a long hold. There, each expiring term sends it to the old member again,
+   * until its wait is over.
+   */
   get #maySendAgain(): boolean {
     return !this.#sentAgain || this.#route.holdsLong;
   }
@@ -228,7 +234,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     return bodyBytes !== undefined && bytes > bodyBytes;
   }
 
-  /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
+  /** Idunn's own observation bypasses the connection limit, because a busy service must be deployable. */
   #dispatch(): void {
     const route = this.#route;
     if (!route.holding && (this.#nonce !== null || (this.#placement?.choose() ?? !(route.saturated || route.vacant)))) {
@@ -257,12 +263,15 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#backend = member.send(this.#head, this, fresh);
     const { content, trailers } = this.#body;
     const isBlocked = (trailers !== null || content.length > 0) && this.#send(content, trailers) === 'blocked';
-    // Reading on while no connection takes it would outgrow what can be sent again.
+    // If we kept reading while the backend is blocked, the body would grow too large to resend.
     if (trailers === null && !isBlocked) this.#client.resume();
     else if (trailers !== null && this.#client.halfClosed) this.clientHalfClosed();
   }
 
-  /** The service's time runs while it has the whole request or takes no more of it, never while a client is slow. */
+  /**
+   * The service's timeout runs only while it has the whole request or accepts no more of it, never while the client is
+   * slow.
+   */
   #send(piece: Buffer, trailers: string | null): 'blocked' | 'taken' {
     const isBlocked = this.#backend?.write(piece, trailers) === false;
     if (isBlocked && trailers === null) this.#client.pause();
@@ -284,7 +293,10 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#withdrawTimer = null;
   }
 
-  /** The member did nothing: the request goes once more, to the new member. If none comes, the rejection passes. */
+  /**
+   * The member did nothing, so the request is resent once to the new member. If none arrives, the client gets the
+   * rejection.
+   */
   #rejected(head: AnswerHead): void {
     const member = this.#member;
     if (member !== null && !this.#route.holding && !this.#route.has(member)) return this.#sendAgain();
@@ -298,7 +310,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     else this.#rejection = rejection;
   }
 
-  /** There is no place in the line for a client that may have gone. */
+  /** A client that may have disconnected is not queued. */
   #awaitSwitch(expired: () => void): 'waiting' | 'full' {
     if (this.#client.halfClosed) return 'full';
     const withinMs = this.#route.switchPending ? this.#route.holdMs : LIMITS.rejectedWaitMs;
@@ -333,7 +345,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#answer = head;
   }
 
-  /** The last piece comes last: with it the client goes on to its next request. */
+  /** Writes the last piece at the very end, because it lets the client start its next request. */
   #finish(piece: Buffer, trailers: string): void {
     if (this.#client.isCall === true) this.#placement?.callEnded(`${this.#answer?.lines ?? ''}${trailers}`);
     this.#close();

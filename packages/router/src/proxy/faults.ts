@@ -1,13 +1,13 @@
 import type { Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 
-/** Faults of our own on one route. `changed` is told when they begin to repeat, and when they are over. */
+/** Counts internal faults on one route. `changed` is called when they begin to repeat, and when they stop. */
 export class Faults {
   readonly #timers: Timers;
   readonly #changed: () => void;
   #withdraw: (() => void) | null = null;
   total = 0;
-  /** Since the last time that there was none for a while. */
+  /** The count since the last quiet period. */
   lately = 0;
 
   constructor(timers: Timers, changed: () => void) {

@@ -1,12 +1,12 @@
 /** The longest frame header: two bytes, eight of length, four of mask. */
 const HEADER_BYTES = 14;
 const OPCODE_CLOSE = 0x8;
-/** Stands for a close frame that has no code (RFC 6455, 7.1.5). */
+/** Represents a close frame without a code (RFC 6455, 7.1.5). */
 const NO_CODE = 1005;
 
 /**
- * Where the frames of one direction of a WebSocket begin and end (RFC 6455, 5.2), so that a frame can be put between
- * two of them. Keeps a header and a close code at most.
+ * Tracks the frame boundaries in one direction of a WebSocket (RFC 6455, 5.2), so that a frame can be inserted between
+ * two others. It stores at most a header and a close code.
  */
 export class Frames {
   readonly #header = Buffer.alloc(HEADER_BYTES);
@@ -32,7 +32,7 @@ export class Frames {
     return this.#closing && this.between ? NO_CODE : null;
   }
 
-  /** Goes on from `at` to the end of the frame there, or of the chunk; answers where that is. */
+  /** Advances from `at` to the end of the current frame or of the chunk, and returns that position. */
   walk(chunk: Buffer, at: number): number {
     let place = at;
     while (place < chunk.length) {

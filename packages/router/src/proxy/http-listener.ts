@@ -15,11 +15,11 @@ import type { ClientSide, ConnectionHost } from './sides.ts';
 import { ACCEPTED, ignore } from './socket.ts';
 
 export interface ListenerSurroundings extends ConnectionSurroundings {
-  /** Answered in place of a redirect. */
+  /** ACME challenges, which are served instead of a redirect. */
   readonly challenges?: Pick<Challenges, 'answerTo'>;
 }
 
-/** A server of requests, over TLS when it is given `tls`. It gives each request to the route of its host and path. */
+/** An HTTP server, with TLS if `tls` is given. It dispatches each request to the route for its host and path. */
 export class HttpListener {
   readonly server: Server;
   readonly #names: Names;
@@ -42,27 +42,27 @@ export class HttpListener {
     this.#handshakes = new Handshakes(this.server, tls !== null);
   }
 
-  /** Stops listening. Idle connections end now, busy ones with the answer that they wait for. */
+  /** Stops listening. Idle connections close now, and busy ones after their pending response. */
   close(ended?: () => void): void {
     this.#connections.close('now');
     this.server.close(ended);
   }
 
   /**
-   * Stops listening; every connection ends with an answer. What seems idle may be about to ask, on a connection that it
-   * was just given: whoever closes that fails a request.
+   * Stops listening, and closes each connection only after a response. A connection that looks idle may be new and
+   * about to send a request, which closing it would fail.
    */
   closeAfterAnswers(ended: () => void): void {
     this.#connections.close('after-answer');
     this.server.close(ended);
   }
 
-  /** Another listener has its socket. */
+  /** Called after another listener has taken over the socket. */
   leave(): void {
     this.#connections.close('now');
   }
 
-  /** Ends every connection, those in the middle of a TLS handshake too. */
+  /** Destroys every connection, including those in a TLS handshake. */
   cut(): void {
     this.#connections.cut();
     this.#handshakes.cut();
@@ -70,7 +70,7 @@ export class HttpListener {
 
   #accept(socket: Socket): void {
     const { servername, alpnProtocol } = socket as Partial<TLSSocket>;
-    // The handshake was the whole answer (RFC 8737, 4).
+    // The handshake alone answers the challenge (RFC 8737, 4).
     if (alpnProtocol === ACME_PROTOCOL) return socket.on('error', ignore).destroySoon();
     const host = this.#hostFor(typeof servername === 'string' ? nameOf(servername) : null);
     const connection = alpnProtocol === 'h2' ? new ClientSession(socket, host) : new ClientConnection(socket, host);
@@ -112,7 +112,7 @@ export class HttpListener {
     if (this.#kind === 'redirect') {
       return redirect(client, head, (paths.routeOf(head.target) ?? paths.main).contract?.listen.port ?? 443);
     }
-    // A connection that was made for one route's name carries no requests of another's (RFC 9110, 7.4).
+    // A connection that was opened for one route's name must not carry requests for another route (RFC 9110, 7.4).
     const reachable = tlsName === null ? paths : this.#names.pathsOf(tlsName);
     if (paths.hasPrefixes) paths.dispatch(client, head, reachable);
     else if (reachable?.has(paths.main) === true) paths.main.accept(client, head);

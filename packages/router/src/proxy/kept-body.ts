@@ -2,14 +2,14 @@ import { NO_BYTES } from '../http/input.ts';
 import { LIMITS } from '../limits.ts';
 import type { Budget } from './budget.ts';
 
-/** So many pieces are joined to one: each holds the whole buffer that it was read in. */
+/** This many pieces are concatenated into one, because each keeps its whole read buffer in memory. */
 const MOST_PIECES = 32;
 
-/** What has come of a body, kept within the limits so that it can be sent later, or once more. */
+/** The received part of a body, kept within the limits so that it can be sent later or resent. */
 export class KeptBody {
   readonly #budget: Budget;
   #pieces: Buffer[] | null = [];
-  /** All that has come, kept or not. */
+  /** All bytes received, whether kept or not. */
   bytes = 0;
   /** `null` until the body has ended. */
   trailers: string | null = null;
@@ -18,7 +18,7 @@ export class KeptBody {
     this.#budget = budget;
   }
 
-  /** Whether everything that has come is still here. */
+  /** Whether everything received is still kept. */
   get replayable(): boolean {
     return this.#pieces !== null;
   }

@@ -9,7 +9,7 @@ interface DrainSurroundings {
   readonly log: Log;
 }
 
-/** The members that have left a route, for as long as something is open towards them. */
+/** The members that have left a route but still have open requests or streams. */
 export class LeavingMembers {
   readonly #route: string;
   readonly #surroundings: DrainSurroundings;
@@ -37,8 +37,8 @@ export class LeavingMembers {
   }
 
   /**
-   * Closes what is still open towards the incarnation after `withinMs`; of repeats the earliest end holds.
-   * Blocks nobody (F10).
+   * After `withinMs`, closes whatever is still open to the incarnation. If called again, the earliest deadline applies.
+   * Never blocks (F10).
    */
   drain(incarnation: string, withinMs: number): number {
     let open = 0;
@@ -47,7 +47,7 @@ export class LeavingMembers {
       open += member.open;
       const endsAtMs = this.#surroundings.clock.monotonicMs() + withinMs;
       const before = this.#drains.get(member);
-      // A repeat asks how many are open; it never puts the end off.
+      // A repeated call only counts what is open. It never extends the deadline.
       if (before !== undefined && before.endsAtMs <= endsAtMs) continue;
       before?.withdraw();
       this.#drains.set(member, { endsAtMs, withdraw: this.#endDrain(member, withinMs) });
@@ -55,7 +55,9 @@ export class LeavingMembers {
     return open;
   }
 
-  /** Streams are told a while before the end, so that their clients come again by themselves; then they are cut. */
+  /**
+   * Gives streams notice shortly before the deadline, so that their clients reconnect on their own. Then it cuts them.
+   */
   #endDrain(member: Member, withinMs: number): () => void {
     const { incarnation } = member.identity;
     const noticeMs = Math.min(LIMITS.noticeMs, withinMs / 2);

@@ -19,21 +19,21 @@ interface Bound {
   readonly place: RouteAddress;
   readonly names: Names;
   readonly listener: HttpListener | StreamListener;
-  /** The fault of its listening, or `null` once it listens. */
+  /** Resolves with the listen error, or with `null` once it listens. */
   readonly listening: Promise<string | null>;
 }
 
 const RETRY_MS = 1_000;
 
 /**
- * The listening sockets, one for each address; routes that are told apart by name share one. Binding or closing one
- * never touches another (F9, F26).
+ * The listening sockets, one for each address. Name-based routes share one. Binding or closing one socket never affects
+ * another (F9, F26).
  */
 export class Listeners {
   readonly #bound = new Map<string, Bound>();
   /**
-   * Places that only their route's own sockets keep from listening, as 127.0.0.1 keeps 0.0.0.0 on the same port. The
-   * sockets are exchanged when the route is served there.
+   * Addresses that are blocked only by their route's own sockets, as 127.0.0.1 blocks 0.0.0.0 on the same port. The
+   * sockets are swapped once the route is served at the new address.
    */
   readonly #waiting = new Map<string, { readonly place: RouteAddress; readonly route: LiveRoute }>();
   readonly #certificates: Certificates;
@@ -52,9 +52,9 @@ export class Listeners {
     this.#inheritance = inheritance;
   }
 
-  /** Listens for the route, if it does not yet. Until the route serves there, its requests are answered 503. */
+  /** Listens for the route, unless it already does. Until the route serves there, its requests get 503. */
   async bind(places: readonly RouteAddress[], route: LiveRoute): Promise<Outcome<'bound'>> {
-    // All at once: a socket that is inherited has clients already, which may ask for any of its names.
+    // Bind all at once: an inherited socket already has clients, which may request any of its names.
     const all = await Promise.all(places.map((place) => this.#bindOne(place, route)));
     return all.find((bound) => !bound.ok) ?? ok('bound');
   }
@@ -80,7 +80,7 @@ export class Listeners {
     }
     this.#waiting.delete(text);
     const bound = this.#bound.get(text) ?? this.#open(place);
-    // Who is alone there may speak otherwise: it does as soon as it is served so.
+    // A route that is alone on an address may change the protocol. That takes effect once the new contract is served.
     const isAlone = bound.names.size === 1 && bound.names.has(route);
     if (bound.place.kind !== kind && !isAlone) return unavailable(`it is a listener for ${bound.place.kind}`);
     if (!bound.names.has(route) && bound.names.size >= LIMITS.routesPerListener) {
@@ -97,7 +97,10 @@ export class Listeners {
     return [...this.#bound.values()].filter(({ place }) => excludes(place.address, address));
   }
 
-  /** Listens where the route waits and is served now. The sockets that were in the way wait in its stead. */
+  /**
+   * Binds the waiting addresses at which the route is now served. The sockets that blocked them are closed and wait
+   * instead.
+   */
   #exchange(route: LiveRoute): void {
     const served = placesOf(route.contract);
     for (const place of served.filter(({ text }) => this.#waiting.get(text)?.route === route)) {
@@ -137,15 +140,15 @@ export class Listeners {
     return bound;
   }
 
-  /** A fault of one accepted connection is that connection's own. */
+  /** An error on one accepted connection affects only that connection. */
   #watch(server: Server, text: string): void {
     server.on('error', (error) => this.#log.write('listener-fault', { address: text, error: error.message }));
     server.on('drop', () => this.#log.write('connection-dropped', { address: text, because: 'limit' }));
   }
 
   /**
-   * Speaks from now on as these places say where another protocol was spoken. The socket stays the same, so that no
-   * client is turned away meanwhile; connections of before end with the answers that they wait for.
+   * Switches each of these addresses to its new protocol, if it differs. The socket stays open, so no client is refused
+   * meanwhile. Existing connections close after their pending responses.
    */
   turn(places: readonly RouteAddress[]): void {
     for (const place of places) {
@@ -160,18 +163,18 @@ export class Listeners {
     this.refresh();
   }
 
-  /** What routes serve, or a certificate, has changed. */
+  /** Call this when a served route or a certificate has changed. */
   refresh(): void {
     for (const { names, place, listener } of this.#bound.values()) {
       names.changed();
       if (place.kind !== 'https' && place.kind !== 'tls') continue;
-      // Clients that name no host are shown this one.
+      // The default certificate, for clients that send no host name.
       const credentials = this.#pairFor(names, '')?.credentials;
       if (credentials !== undefined) (listener.server as TlsServer).setSecureContext(credentials);
     }
   }
 
-  /** The route leaves its listeners but those on `kept`; the last one's leaving closes a listener. */
+  /** Removes the route from all its listeners except those on `kept`. A listener closes when its last route leaves. */
   closeAllBut(route: LiveRoute, kept: readonly RouteAddress[]): void {
     const texts = new Set(kept.map(({ text }) => text));
     this.#exchange(route);
@@ -193,9 +196,9 @@ export class Listeners {
   }
 
   /**
-   * Stops listening everywhere; resolves when everything has ended. `cut` is called to bring that about in the end.
-   * `other` is a listener of somebody else's, which `cut` ends too. Idle connections end at once, or, where a
-   * successor listens already, `after-answers`.
+   * Stops listening everywhere, and resolves when all connections have closed. `cut` is called at the deadline to force
+   * that. `other` waits for a listener owned elsewhere, which `cut` also closes. Idle connections close at once, or
+   * `after-answers` if a successor is already listening.
    */
   async close(
     idle: 'at-once' | 'after-answers',
@@ -216,7 +219,7 @@ export class Listeners {
   }
 
   #make(place: RouteAddress, names: Names = new Names(place.text)): Pick<Bound, 'names' | 'listener'> {
-    // It had no route yet, and is told with one that is served here.
+    // The connection has no route yet, so report the fault on a route that is served at this address.
     const faulted = (error: unknown): void => {
       if (names.first === undefined) this.#log.write('exchange-fault', { address: place.text, error: whereOf(error) });
       else names.first.faulted(error);
@@ -250,7 +253,7 @@ export class Listeners {
     };
   }
 
-  /** An unknown name is shown the first certificate, and its request is then answered 421. */
+  /** An unknown name gets the first certificate, and its request then gets 421. */
   #pairFor(names: Names, name: string): Pair | null {
     const route = names.find(name) ?? names.first;
     const contract = route?.contract ?? null;
@@ -258,7 +261,7 @@ export class Listeners {
   }
 }
 
-/** Shows a pending challenge's certificate to a client that offers nothing but the protocol of TLS-ALPN-01. */
+/** Presents a pending challenge's certificate to a client that offers only the TLS-ALPN-01 protocol. */
 function withChallenges(tls: TlsOptions, challenges: Challenges): TlsOptions {
   // In TLS 1.3 the protocol is chosen before the certificate, in TLS 1.2 after it.
   const chosen = new WeakMap<TLSSocket, Promise<SecureContext | null>>();
@@ -269,7 +272,7 @@ function withChallenges(tls: TlsOptions, challenges: Challenges): TlsOptions {
       const context = isChallenge ? challenges.contextFor(nameOf(offer.servername || '')) : null;
       if (context === null) return tls.ALPNCallback?.(offer);
       chosen.set(this, Promise.resolve(context));
-      // What another machine has comes too late for TLS 1.2.
+      // A certificate fetched from another machine arrives too late for TLS 1.2.
       if (!(context instanceof Promise)) this.setKeyCert(context);
       return ACME_PROTOCOL;
     },
@@ -285,7 +288,7 @@ function withChallenges(tls: TlsOptions, challenges: Challenges): TlsOptions {
 const chooseProtocol =
   (names: Names): NonNullable<TlsOptions['ALPNCallback']> =>
   ({ servername, protocols }) => {
-    // Node says `false` of a client that names no host.
+    // Node passes `false` if the client sends no host name.
     const route = names.find(nameOf(servername || ''));
     const spoken = route?.contract?.tls?.http2 === false ? ['http/1.1'] : ['h2', 'http/1.1'];
     return spoken.find((protocol) => protocols.includes(protocol));
@@ -304,7 +307,7 @@ export async function listen(
 const explained = (fault: string): string =>
   fault === 'EADDRNOTAVAIL' ? `it is no address of this machine (${fault}); every machine has 0.0.0.0` : fault;
 
-/** Why an address could not be listened on even without the router's `own` sockets on its port. */
+/** Returns the error that binding this address would give even without the router's `own` sockets on its port. */
 async function faultBeside(own: number, { host, port }: ListenAddress): Promise<string | null> {
   if ((await listeningOn(port)).length > own) return 'EADDRINUSE';
   const trial = createServer();

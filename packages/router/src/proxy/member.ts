@@ -15,16 +15,16 @@ import type { Open, StreamEnds, Upstream } from './upstream.ts';
 export interface MemberRoute {
   readonly timers: Timers;
   readonly speaksHttp2: boolean;
-  /** One thing less is open towards a member. */
+  /** A request or stream to a member has ended. */
   freed(): void;
-  /** The member has left, and nothing is open towards it any more. */
+  /** The member has left, and its last request or stream has ended. */
   drained(member: Member): void;
   /** The member has become absent, or listens again. */
   absenceChanged(member: Member): void;
   faulted(error: unknown): void;
 }
 
-/** One backend of a route, with its own pool of connections and the requests open towards it. */
+/** One backend of a route, with its own connection pool and its open requests. */
 export class Member implements Upstream {
   readonly identity: RouteMember;
   readonly address: BackendAddress;
@@ -33,7 +33,7 @@ export class Member implements Upstream {
   readonly #route: MemberRoute;
   readonly #http1: Pool;
   readonly #http2: Pool;
-  /** No `Set`: its outgrown tables keep every ended exchange alive until a full collection. */
+  /** Not a `Set`, whose discarded hash tables keep every finished exchange alive until a full collection. */
   readonly #open: Open[] = [];
   #member = true;
 
@@ -54,7 +54,7 @@ export class Member implements Upstream {
     return this.#open.filter(({ sentAtMs }) => sentAtMs !== null && sentAtMs <= untilMs);
   }
 
-  /** A connection under way. */
+  /** Starts a connection. */
   connect(): Socket {
     return this.address.connect((absence) => this.markAbsent(absence));
   }
@@ -71,7 +71,7 @@ export class Member implements Upstream {
     this.#lookAgain(LIMITS.absentLookMs.first);
   }
 
-  /** No event tells that a living process listens again. */
+  /** Polls, because no event reports that a running process is listening again. */
   #lookAgain(afterMs: number): void {
     if (!this.#member || this.absence?.kind === 'ended') return;
     const look = async (): Promise<void> => {
@@ -82,7 +82,7 @@ export class Member implements Upstream {
     this.#route.timers.after(afterMs, () => void look().catch((error: unknown) => this.#route.faulted(error)));
   }
 
-  /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). A WebSocket needs its own; any other offer can be ignored. */
+  /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). A WebSocket needs the upgrade, but any other offer can be ignored. */
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
     const pool = this.#route.speaksHttp2 && head.upgrade?.toLowerCase() !== 'websocket' ? this.#http2 : this.#http1;
     return pool.send(head, events, fresh);
@@ -101,7 +101,7 @@ export class Member implements Upstream {
     else if (this.#open.length === 0) this.#route.drained(this);
   }
 
-  /** No longer a member: idle connections end now, busy ones with what they carry. */
+  /** Leaves the route. Idle connections close now, and busy ones when their requests finish. */
   leave(): void {
     this.#member = false;
     this.#http1.retire();
@@ -109,7 +109,7 @@ export class Member implements Upstream {
     if (this.#open.length === 0) this.#route.drained(this);
   }
 
-  /** Tells what is still open that the end is near. */
+  /** Warns the open requests and streams that they will be closed soon. */
   notice(): void {
     for (const open of Array.from(this.#open)) open.notice();
   }
@@ -120,7 +120,7 @@ export class Member implements Upstream {
   }
 }
 
-/** The same place of the same launch: its connections may be used on. */
+/** Whether both are the same address of the same launch, so that the connections can be reused. */
 export const sameMember = (one: RouteMember, other: RouteMember): boolean =>
   one.incarnation === other.incarnation &&
   one.activation === other.activation &&

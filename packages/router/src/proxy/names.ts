@@ -30,24 +30,24 @@ export class Names {
     this.#index = null;
   }
 
-  /** What one of them serves has changed. */
+  /** Call this when one of the routes changes what it serves. */
   changed(): void {
     this.#index = null;
   }
 
-  /** Any of them that serves here. */
+  /** Any route that serves at this address. */
   get first(): LiveRoute | undefined {
     return (this.#served.get('') ?? this.#served.values().next().value)?.main;
   }
 
-  /** The route that speaks for this name where no path is known. */
+  /** The route that represents this name when the path is not known. */
   find(name: string): LiveRoute | undefined {
     return this.pathsOf(name)?.main;
   }
 
   /**
-   * The routes of this name: exactly, by `*.` in place of its first label, else those without names. `undefined` when
-   * they all serve others.
+   * The routes for this name: an exact match, then a `*.` wildcard for its first label, then the routes without names.
+   * Returns `undefined` if none matches.
    */
   pathsOf(name: string): Paths | undefined {
     const index = this.#served;
@@ -73,6 +73,6 @@ export class Names {
   }
 }
 
-/** The name in a Host field or of a TLS client: lower case, without port or a last dot. */
+/** Normalizes a Host field or a TLS server name: lower case, without a port or a trailing dot. */
 export const nameOf = (host: string | undefined): string =>
   (host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');

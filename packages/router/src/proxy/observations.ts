@@ -14,8 +14,8 @@ interface Expected {
 }
 
 /**
- * Which member answered a request that the authority itself sent through the stable endpoint. A nonce counts only if it
- * was registered over the control socket for this route, and once: a client cannot make one up.
+ * Records which member answered a request that the authority itself sent through the stable endpoint. A nonce is valid
+ * once, and only if it was registered over the control socket for this route. So a client cannot forge one.
  */
 export class Observations {
   readonly #clock: Clock;
@@ -43,7 +43,7 @@ export class Observations {
     return expected?.route === route && expected.state === 'registered';
   }
 
-  /** Takes the nonce of a request that arrived; false when it is not to be believed. */
+  /** Consumes the nonce of an incoming request. Returns false if it is not valid. */
   begin(route: string, nonce: string): boolean {
     const expected = this.#expected.get(nonce);
     if (expected?.route !== route || expected.state !== 'registered') return false;
@@ -56,7 +56,7 @@ export class Observations {
     if (expected !== undefined) expected.state = observation;
   }
 
-  /** What was seen under the nonce, which is worth nothing afterwards. */
+  /** Returns what was observed for the nonce, and invalidates the nonce. */
   take(nonce: string): MemberResponse | null {
     const state = this.#expected.get(nonce)?.state;
     this.#expected.delete(nonce);

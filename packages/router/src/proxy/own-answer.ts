@@ -38,14 +38,14 @@ const PAGE_LINES = 'Content-Type: text/html; charset=utf-8\r\nCache-Control: no-
 
 export type RefusalCode = keyof typeof STATUS;
 
-/** Whether the route failed the client, and not the client by its own request. */
+/** Whether the route is at fault, and not the client's request. */
 export const isFailure = (code: RefusalCode): boolean => STATUS[code] >= 500;
 
-/** Whether a limit of the binding is why: its operator looks for that in the log. */
+/** Whether a limit in the binding caused the refusal. Operators look for these in the log. */
 export const isByLimit = (code: RefusalCode): boolean =>
   ['request-body-too-large', 'request-late', 'backend-answer-late', 'route-connections-exhausted'].includes(code);
 
-/** Answers with the reason and the remedy; a 503 says when to come again (RFC 9110, 10.2.3). */
+/** Responds with the reason and the remedy. A 503 includes `Retry-After` (RFC 9110, 10.2.3). */
 export function refuse(client: ClientSide, code: RefusalCode): void {
   if (client.isCall === true)
     return answer(client, 200, `Content-Type: application/grpc\r\n${callEnd(code)}`, NO_BYTES);
@@ -55,26 +55,29 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   const again = status === 503 ? `Retry-After: ${inMaintenance ? 60 : 1}\r\n` : '';
   const hasPage = status === 502 || status === 503 || status === 504;
   const page = hasPage ? client.pageFor?.(inMaintenance ? 'maintenance' : status) : undefined;
-  // Without the mark, another router passes the page on as it is.
+  // Without the `Idunn-Refused` header, another router forwards the page unchanged.
   if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
   const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
   const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));
 }
 
-/** What another router refused a request with. The first one counts that, and says it in its client's protocol. */
+/**
+ * The code with which another router refused a request. The first router counts the refusal and sends it in its
+ * client's protocol.
+ */
 export function refusalIn({ status, lines }: AnswerHead): RefusalCode | null {
   const code = status < 400 ? undefined : /^Idunn-Refused: (.+)\r$/m.exec(lines)?.[1];
   return code !== undefined && STATUS[code as RefusalCode] === status ? (code as RefusalCode) : null;
 }
 
-/** The same as fields of gRPC, which can still be said after an answer has begun. */
+/** A refusal as gRPC status fields, which can still be sent after a response has begun. */
 export function callEnd(code: RefusalCode): string {
   const { reason, remedy } = catalogue[code];
   return grpcStatusLines(STATUS[code], `${code}: ${reason} ${remedy}`);
 }
 
-/** To the same name and path under https, with the same method (RFC 9110, 15.4.9). */
+/** Redirects to the same host and path under https, keeping the method (RFC 9110, 15.4.9). */
 export function redirect(client: ClientSide, { host, target }: RequestHead, port: number): void {
   const authority = `${host.replace(/:\d*$/, '')}${port === 443 ? '' : `:${port}`}`;
   answer(client, 308, `Location: https://${authority}${target === '*' ? '' : target}\r\n`, NO_BYTES);

@@ -15,15 +15,18 @@ const CLAIMED_PREFIX = /^x[-_]forwarded[-_]prefix:/im;
 const SPELLINGS = new Set(['x-forwarded-prefix', 'x_forwarded-prefix', 'x-forwarded_prefix', 'x_forwarded_prefix']);
 
 /**
- * The routes of one host name, told apart by path prefix. A route is here as long as it is served, with or without
- * members: the requests of one that is down never fall to a shorter prefix.
+ * The routes of one host name, selected by path prefix. A served route stays here even without members, so the requests
+ * of a route that is down never fall through to a shorter prefix.
  */
 export class Paths {
   /** The longest prefix first. */
   readonly #mounts: Mount[] = [];
-  /** The route of the shortest prefix. It decides what is settled before a path is known, such as the certificate. */
+  /**
+   * The route with the shortest prefix. It decides whatever is needed before the path is known, such as the
+   * certificate.
+   */
   main: LiveRoute;
-  /** Without any, `main` takes every request as it came. */
+  /** If false, `main` gets every request unchanged. */
   hasPrefixes = false;
 
   constructor(first: LiveRoute) {
@@ -45,7 +48,9 @@ export class Paths {
     return this.hasPrefixes ? longestMatch(this.#mounts, target)?.route : this.main;
   }
 
-  /** Gives a request to the route of its path. `reachable`: the routes that its connection was made for. */
+  /**
+   * Dispatches a request to the route for its path. `reachable` holds the routes that its connection was opened for.
+   */
   dispatch(client: ClientSide, head: RequestHead, reachable: Paths | undefined): void {
     const observed = this.#observed(head);
     const mount = observed ?? longestMatch(this.#mounts, head.target);
@@ -62,7 +67,7 @@ export class Paths {
     route.accept(client, { ...head, target, lines }, head.target);
   }
 
-  /** A deployment asks for the health path as the service knows it, which may lie under another route's prefix. */
+  /** A deployment requests the health path as the service knows it, which may be under another route's prefix. */
   #observed({ nonce }: RequestHead): Mount | undefined {
     return nonce === null ? undefined : this.#mounts.find(({ route }) => route.observations.expects(route.name, nonce));
   }

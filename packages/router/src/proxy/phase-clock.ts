@@ -1,9 +1,11 @@
-/** How long a connection has been in its phase, as sweeps see it: a request reads no clock and sets no timer. */
+/**
+ * How long a connection has been in its phase, measured by the sweeps. So a request reads no clock and sets no timer.
+ */
 export class PhaseClock {
   #phase: string | null = null;
   #sinceMs = 0;
 
-  /** Something happened. Without this a busy connection that each sweep finds idle would look idle all along. */
+  /** Call this on activity. Otherwise a busy connection that happens to be idle at each sweep would time out. */
   restart(): void {
     this.#phase = null;
   }

@@ -16,7 +16,7 @@ interface IncumbentSide {
 export interface Sharer {
   /** `null` while it gets no traffic. */
   readonly candidate: Upstream | null;
-  /** The candidate is there, and can take no further connection now. */
+  /** The candidate exists but cannot take another connection now. */
   readonly isFull: boolean;
   readonly window: string | null;
   gives(client: number): boolean;
@@ -24,8 +24,8 @@ export interface Sharer {
 }
 
 /**
- * One request or stream under a share: the side that it goes to, and what that side is counted for. A side that
- * cannot take it gets the failure, and the other side gets the request.
+ * One request or stream under a share: which side gets it, and how it counts for that side. If a side cannot take it,
+ * that side is charged a failure and the other side gets the request.
  */
 export class Placement {
   readonly #route: IncumbentSide;
@@ -34,7 +34,7 @@ export class Placement {
   readonly #isRead: boolean;
   #side: ShareSide | null = null;
   #counted: Counted | null = null;
-  /** The side that it has left last. Once that is the candidate, it stays with the incumbent. */
+  /** The side that the request last left. After leaving the candidate, it stays with the incumbent. */
   #left: ShareSide | null = null;
   #counts = true;
 
@@ -45,12 +45,12 @@ export class Placement {
     this.#isRead = isRead;
   }
 
-  /** Where it was chosen to go; `null`: to a member. */
+  /** The candidate, if it was chosen. `null` means that the request goes to a member. */
   get candidate(): Upstream | null {
     return this.#side === 'candidate' ? this.#share.candidate : null;
   }
 
-  /** Chooses the side, and answers whether that takes it now. */
+  /** Chooses the side, and returns whether that side can take the request now. */
   choose(): boolean {
     const share = this.#share;
     const route = this.#route;
@@ -60,7 +60,7 @@ export class Placement {
     return this.#side === 'candidate' ? !share.isFull : !(route.saturated || route.vacant);
   }
 
-  /** Whether the other side may have what this member did not answer. */
+  /** Whether the other side may get a request that this member did not answer. */
   mayCross(member: Upstream, failure: BackendFailure): boolean {
     if (member.absence?.kind === 'busy') return false;
     if (this.#side === 'candidate') return true;
@@ -72,8 +72,8 @@ export class Placement {
   }
 
   /**
-   * Takes a rejection before effect, if it is the candidate's. One that may only read does right to reject; of any
-   * other it is a 5xx, though the client is spared.
+   * Handles a rejection before effect, if it came from the candidate. A read-only candidate is right to reject. For any
+   * other it counts as a 5xx, though the client does not see it.
    */
   handBack(): boolean {
     if (this.#side !== 'candidate') return false;
@@ -87,30 +87,30 @@ export class Placement {
     this.#counted?.end(status >= 500 ? 'serverErrors' : status >= 400 ? 'clientErrors' : 'good', true);
   }
 
-  /** A gRPC call fails with status 200, and says so in these fields. */
+  /** A gRPC call can fail with HTTP status 200, and reports the failure in these fields. */
   callEnded(lines: string): void {
     this.#counted?.revise(callOutcome(lines));
   }
 
-  /** A WebSocket fails after its status 101. */
+  /** A WebSocket can fail after its status 101. */
   watchWebSocket(client: Detached, backend: Detached): void {
     const [counted, side, share] = [this.#counted, this.#side, this.#share];
     if (counted === null || side === null) return;
     const { window, candidate } = share;
     watchWebSocketEnd(client, backend, (ending) => {
       if (share.window === window) counted.revise(ending);
-      // Its own window was judged already, so the failure counts in the present one.
+      // The request's own window was already evaluated, so the failure counts in the current one.
       else if (ending !== 'good' && share.candidate === candidate) share.count(side, this.#client)?.end(ending);
     });
   }
 
-  /** The router ends it in the service's place, before the head of the answer or after. */
+  /** The router ended the request instead of the service, before or after the response head. */
   refused(ending: Extract<CountedAs, 'failed' | 'clientErrors'>): void {
     this.#counted?.end(ending);
     if (ending === 'failed') this.#counted?.revise(ending);
   }
 
-  /** It is over. If nothing else has ended it, its client has. */
+  /** The request is over. If no other outcome was counted, the client disconnected. */
   closed(): void {
     this.#counted?.end('clientLeft', true);
   }
@@ -137,7 +137,7 @@ export class Placement {
 
   #enter(side: ShareSide): void {
     if (side === this.#side) return;
-    // Open only where the share changed while it waited: that says nothing of either side.
+    // The count is still open only if the share changed while the request waited. That reflects on neither side.
     this.#counted?.end('handedBack');
     this.#side = side;
     this.#counted = this.#counts ? this.#share.count(side, this.#client) : null;

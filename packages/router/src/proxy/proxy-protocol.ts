@@ -22,7 +22,7 @@ export function proxyHeader(client: SocketEnd, local: SocketEnd): Buffer {
   return Buffer.concat([SIGNATURE, head, addresses, rest]);
 }
 
-/** Without the prefix by which an IPv6 socket writes an IPv4 peer, and without a zone. */
+/** Strips the IPv4-mapped prefix and the zone. */
 const bare = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '');
 
 function bytesOf(address: string, wide: boolean): Buffer {

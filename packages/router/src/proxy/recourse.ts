@@ -8,17 +8,23 @@ interface Sent {
   readonly head: RequestHead;
   readonly body: KeptBody;
   readonly triedFresh: boolean;
-  /** Another member is there. A request moves only once, so that one which kills its member does not kill them all. */
+  /**
+   * Another member is available. A request moves only once, so that a request that kills its member cannot kill them
+   * all.
+   */
   readonly mayMove: boolean;
 }
 
 /** `again`: as a new request. `fresh`: on a new connection. `elsewhere`: to another member. */
 type Recourse = 'again' | 'fresh' | 'elsewhere' | 'none' | 'request-home-lost' | 'request-home-unreachable';
 
-/** What becomes of a request that got no answer. One that may have had its effect goes again only if idempotent. */
+/**
+ * Decides what to do with a request that got no response. One that may have taken effect is resent only if it is
+ * idempotent.
+ */
 export function recourse(failure: BackendFailure, member: Upstream | null, sent: Sent): Recourse {
   const isAbsent = member !== null && member.absence !== null;
-  // Another router may have carried out whatever reached it, so only what never left is sent elsewhere.
+  // Another router may have executed whatever reached it, so only a request that was never sent is retried.
   if (member?.identity === null) {
     if (failure !== 'unreachable') return 'request-home-lost';
     return isAbsent && sent.body.replayable ? 'again' : 'request-home-unreachable';

@@ -8,10 +8,10 @@ const noCounts = () => ({ held: 0, failed: 0, longestHoldMs: 0, cut: 0, full: 0,
 /** The upper bounds of the buckets of `AnswerCounts`. */
 const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000];
 
-/** The answers that members gave, by the time from the head of the request to the head of the answer. */
+/** A histogram of the members' responses, by the time from the request head to the response head. */
 export interface AnswerCounts {
   readonly boundsMs: readonly number[];
-  /** One for each bound, and a last one for all above. They do not add up the earlier ones. */
+  /** One for each bound, and a last one for everything above. They are not cumulative. */
   readonly buckets: readonly number[];
   readonly sumMs: number;
   /** With a status of 500 or more. */
@@ -24,7 +24,7 @@ export interface RouteMetrics {
   readonly generation: number;
   readonly requests: number;
   readonly failed: number;
-  /** Exchanges and streams that a fault of the router's own ended; routers of an earlier build do not count them. */
+  /** Exchanges and streams that an internal fault of the router ended. Older routers do not count them. */
   readonly faulted?: number;
   /** Absent until the first answer, and from routers of an earlier build. */
   readonly answers?: AnswerCounts;
@@ -72,7 +72,7 @@ export class RouteCounts {
     if (code === 'request-cut-at-drain' || code === 'backend-answer-lost') this.#switch.cut++;
   }
 
-  /** An answer had begun and did not end. The totals have counted it as answered. */
+  /** A response began but did not finish. The totals have already counted it as answered. */
   brokeOff(): void {
     this.#switch.failed++;
     this.#switch.cut++;
@@ -97,7 +97,7 @@ export class RouteCounts {
     this.#switch.longestHoldMs = Math.max(this.#switch.longestHoldMs, waitedMs);
   }
 
-  /** One that failed, the holds after it and the way back are one switch to its clients. */
+  /** A failed switch, the holds after it and the rollback count as one switch, as clients see it. */
   beginSwitch(nowMs: number): void {
     if (!this.#switchIsOver) return;
     this.#switch = noCounts();
@@ -109,7 +109,7 @@ export class RouteCounts {
     this.#switchIsOver = true;
   }
 
-  /** Since the first hold of this switch; whoever asks has seen the end of it. */
+  /** The counts since the first hold of this switch. Calling this marks the switch as over. */
   report(): SwitchReport {
     this.endSwitch();
     const { cut, full, abandoned, ...counts } = this.#switch;

@@ -3,17 +3,17 @@ import { LIMITS } from '../limits.ts';
 import type { RefusalCode } from './own-answer.ts';
 import type { Upstream } from './upstream.ts';
 
-/** What its region says of a route. */
+/** The region's view of a route. */
 export interface RouteEdge {
-  /** How it listens where no member of this machine serves it; `null`: not known, or not possible here. */
+  /** How the route listens when no member on this machine serves it. `null` if unknown or impossible here. */
   readonly contract: RouteContract | null;
-  /** A list: the home's router, by the number of passes that a request has behind it. */
+  /** A list holds the home's router, indexed by how many times the request has been forwarded. */
   readonly home: 'here' | 'nobody' | readonly Upstream[];
-  /** What finds nobody waits. */
+  /** The service is moving, so requests that find no server wait. */
   readonly moving: boolean;
 }
 
-/** Where a request goes whose home is not this machine, or why nowhere. */
+/** Returns where to forward a request whose home is another machine, or the refusal code. */
 export function onwardTo(home: Exclude<RouteEdge['home'], 'here'>, passes: number): Upstream | RefusalCode {
   if (home === 'nobody') return 'request-without-home';
   const onward = home[passes];
@@ -21,7 +21,10 @@ export function onwardTo(home: Exclude<RouteEdge['home'], 'here'>, passes: numbe
   return onward.absence === null ? onward : 'request-home-unreachable';
 }
 
-/** The home limits its connections itself, and each router on the way may hold a request before its time begins. */
+/**
+ * Limits for a forwarded request. The home limits its own connections. Each router on the way may hold the request
+ * before the service's timeout starts.
+ */
 export function passedLimits({ limits = {}, holdMs }: RouteContract): RouteLimits {
   const { connections: _, firstByteMs = LIMITS.answerMs, ...rest } = limits;
   return { ...rest, firstByteMs: firstByteMs + LIMITS.passes * holdMs };

@@ -45,11 +45,11 @@ export interface RouteSurroundings {
   readonly observations: Observations;
   readonly settings?: SettingsCache;
   readonly drained: (route: string, member: RouteMember) => void;
-  /** Faults of our own have begun to repeat on a route, or are over. */
+  /** Called when internal faults on a route begin to repeat, and when they stop. */
   readonly faults: () => void;
 }
 
-/** One route as it serves: its members, those that left and still work, and the requests that wait for a switch. */
+/** One live route: its members, the former members that are still draining, and the requests that wait for a switch. */
 export class LiveRoute implements ServingRoute, MemberRoute {
   readonly name: string;
   readonly target: string;
@@ -71,19 +71,19 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #staged: Snapshot | null = null;
   #edge: RouteEdge | null = null;
   #home: RouteEdge['home'] = 'here';
-  /** The one in force: of what is served here, else of its region. */
+  /** The contract in force: that of the snapshot served here, or else the region's. */
   contract: RouteContract | null = null;
-  /** Their listeners are looked for ahead, so that a switch does not wait for that. */
+  /** The staged members' listeners are found in advance, so that a switch does not wait for that. */
   #stagedAddresses: readonly BackendAddress[] = [];
   trusts: TrustsPeer = () => false;
   #members: readonly Member[] = [];
   #shunned: readonly string[] = [];
   #turn = 0;
-  /** A connection has become free, and is kept for who has waited longest. */
+  /** A connection has become free, and is reserved for the longest-waiting request. */
   #reserved = false;
   limits: RouteLimits = {};
   #endHold: (() => void) | null = null;
-  /** How many may wait in the last hold, where that is more than the contract says. */
+  /** How many requests may wait in the latest hold, if that exceeds the contract's limit. */
   #room = 0;
 
   constructor(name: string, target: string, surroundings: RouteSurroundings) {
@@ -119,7 +119,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     for (const address of this.#stagedAddresses) address.prepare();
   }
 
-  /** All whose addresses and certificates it needs. */
+  /** Every contract whose addresses and certificates this route needs. */
   get contracts(): readonly RouteContract[] {
     return [this.#served, this.#staged, this.#edge].flatMap((part) => part?.contract ?? []);
   }
@@ -128,7 +128,9 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#edge;
   }
 
-  /** Who waits goes the new way. Members of a home that is none any more get nothing further (R6). */
+  /**
+   * Waiting requests go to the new home. If this machine is no longer the home, its members get nothing further (R6).
+   */
   set edge(edge: RouteEdge | null) {
     const before = { home: this.#home, moving: this.#edge?.moving };
     this.#edge = edge;
@@ -145,7 +147,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return typeof this.#home !== 'string';
   }
 
-  /** The service moves, and has nobody to serve it yet. */
+  /** The service is moving, and nothing serves it yet. */
   get awaitsHome(): boolean {
     if (this.#edge?.moving !== true) return false;
     return this.#home === 'nobody' || (this.#home === 'here' && this.#members.length === 0);
@@ -167,7 +169,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return ahead ?? new BackendAddress(member, this.clock.bootId, this.timers);
   }
 
-  /** Names the process of each member that has none, by activation. */
+  /** Sets the process of each member that has none, looked up by activation. */
   identify(processes: Readonly<Record<string, MemberProcess>>): void {
     this.#served = identified(this.#served, processes);
     this.staged = identified(this.#staged, processes);
@@ -186,7 +188,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#members.every(({ absence }) => absence !== null && absence.kind !== 'busy');
   }
 
-  /** The members with what keeps each from being served, a death that no request has met yet included. */
+  /**
+   * The members, each with the reason why it gets no requests, if any. This includes an exit that no request has
+   * noticed yet.
+   */
   readMembers(): readonly RouteMember[] {
     return this.#members.map(({ address, absence, identity }) => {
       const absent = address.ended ?? absence;
@@ -242,7 +247,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.limits.connections === undefined || open < this.limits.connections;
   }
 
-  /** In a tick of its own: the exchange that ends is still at work. */
+  /** Admits waiting requests on the next tick, because the finishing exchange is still on the stack. */
   freed(): void {
     if (this.limits.connections === undefined) return;
     this.share.admit();
@@ -259,7 +264,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#drained(this.name, member.identity);
   }
 
-  /** Nothing is open towards any member that left. */
+  /** No former member has an open request or stream. */
   get atRest(): boolean {
     return this.leaving.all.length === 0;
   }
@@ -267,7 +272,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   /** A request of a client, from the listener of the served snapshot. */
   accept(from: ClientSide, head: RequestHead, asked: string = head.target): void {
     this.counts.accepted();
-    // A deployment checks its route in maintenance too, and is no visitor.
+    // A deployment's own check must reach its route during maintenance too, and does not count as a visitor.
     const isOwn = head.nonce !== null && this.observations.expects(this.name, head.nonce);
     const settings = isOwn ? undefined : this.#settings?.of(this.target);
     const client = settings === undefined ? from : new RoutedClient(from, head, asked, this, settings);
@@ -279,7 +284,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     new Exchange(this, client, head).begin();
   }
 
-  /** A connection of a client, from the listener of the served snapshot; nothing of it was read. */
+  /** Accepts a client's connection from the listener of the served snapshot. None of its data has been read. */
   acceptStream(client: Socket, passed?: PassedStream): void {
     this.counts.accepted();
     if (this.contract === null) {
@@ -291,7 +296,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     stream.begin();
   }
 
-  /** Serves this snapshot from now on, and lets those who wait go there, in order. `null` serves nothing any more. */
+  /** Serves this snapshot from now on, and releases the waiting requests to it in order. `null` stops serving. */
   switchTo(snapshot: Snapshot | null): void {
     const before = this.#members;
     this.#served = snapshot;
@@ -314,8 +319,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   /**
-   * Holds new requests for `termMs` from now; the hold ends by itself towards what is served then. A repeat begins
-   * anew.
+   * Holds new requests for `termMs` from now. When the hold expires, they go to whatever is served then. A repeated
+   * call restarts the term.
    */
   hold(termMs: number, { waitMs, requests = 0, cutAfterMs }: HoldOptions = {}): void {
     this.counts.beginSwitch(this.clock.monotonicMs());
@@ -331,7 +336,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     });
   }
 
-  /** Nothing is switched after all. */
+  /** Ends the hold without a switch. */
   release(): void {
     this.counts.endSwitch();
     const wasHolding = this.holding || this.holdsLong;
@@ -387,26 +392,26 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return (this.#home === 'here' ? this.#members : this.#home).some((one) => one === member);
   }
 
-  /** Requests open towards the incarnation, wherever it stands. */
+  /** Counts the requests open to the incarnation, whether it is a member, a candidate or draining. */
   open(incarnation: string): number {
     return [...this.#members, ...this.share.members, ...this.leaving.all]
       .filter((member) => member.identity.incarnation === incarnation)
       .reduce((sum, member) => sum + member.open, 0);
   }
 
-  /** The requests that the members have had for at least so long, without streams. */
+  /** The requests, excluding streams, that have been with the members for at least `ageMs`. */
   olderThan(ageMs: number): readonly Open[] {
     const untilMs = this.clock.monotonicMs() - ageMs;
     return this.#members.flatMap((member) => member.sentUntil(untilMs));
   }
 
-  /** A candidate that is to drain has no share any more. */
+  /** Draining a candidate also ends its share. */
   drain(incarnation: string, withinMs: number): number {
     if (this.share.members.some(({ identity }) => identity.incarnation === incarnation)) this.share.end();
     return this.leaving.drain(incarnation, withinMs);
   }
 
-  /** The router is about to end: its share does at once, and everything that is open is told. */
+  /** The router is about to stop. Ends the share at once, and warns every open request and stream. */
   notice(): void {
     this.share.end();
     for (const member of [...this.#members, ...this.leaving.all]) member.notice();

@@ -7,11 +7,11 @@ import { clientAddress } from './client-key.ts';
 import type { ClientEvents, ClientSide, Detached } from './sides.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
 
-/** As nginx logs a client that left before its answer began. */
+/** The status that nginx logs for a client that disconnected before its response began. */
 const CLIENT_GONE = 499;
 const PATH_CHARACTERS = 1_024;
 const NAME_CHARACTERS = 255;
-/** Queries, fragments and path parameters hold tokens (F30). */
+/** Queries, fragments and path parameters may contain secret tokens (F30). */
 const PATH_END = /[?#;]/;
 const UNPRINTABLE = /[^!-~]/g;
 /** A client that asks for JSON and not for HTML is a program, which can read the router's own answer. */
@@ -29,7 +29,7 @@ export interface ClientSettings {
   readonly accessLog: AccessLog | null;
 }
 
-/** Stands between a client and its exchange. It enters the answer in the access log, and knows the route's pages. */
+/** Sits between a client and its exchange. It writes the access log entry, and supplies the route's custom pages. */
 export class RoutedClient implements ClientSide, ClientEvents {
   readonly isCall: boolean;
   readonly passes: number;
@@ -89,7 +89,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   write(piece: Buffer, trailers: string | null): boolean {
     this.#bytes += piece.length;
-    // Before the last piece, with which the client goes on to its next request.
+    // Log before writing the last piece, which lets the client start its next request.
     if (trailers !== null) this.#end();
     return this.#client.write(piece, trailers);
   }

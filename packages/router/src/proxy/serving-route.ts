@@ -20,30 +20,31 @@ export interface ServingRoute {
   readonly budget: Budget;
   readonly line: WaitingLine;
   readonly counts: RouteCounts;
-  /** `null` where no share concerns it. */
+  /** Both return `null` if no share applies. */
   readonly share: { request(head: RequestHead): Placement | null; stream(address: string): Placement | null };
   readonly holding: boolean;
   /** No member listens. */
   readonly unserved: boolean;
-  /** Every member is absent, or the service moves: requests wait for the next one as through a switch. */
+  /** Every member is absent, or the service is moving. Requests wait for the next member, as during a switch. */
   readonly vacant: boolean;
   readonly switchPending: boolean;
-  /** Every member has as many connections as it may, or others wait for the next free one. */
+  /** Every member is at its connection limit, or other requests are already waiting for a free connection. */
   readonly saturated: boolean;
-  /** A deployment is under way that requests may wait for beyond the contract's time. */
+  /** A deployment is in progress, and requests may wait for it longer than the contract allows. */
   readonly holdsLong: boolean;
   readonly holdMs: number;
   readonly holdRequests: number;
   readonly idleMs: number;
   readonly limits: RouteLimits;
   /**
-   * Where the next request goes that was passed on so often, or why nowhere. `from` tells a sticky route the client: a
-   * request's head, a stream's address, or `null` for Idunn's own observation, which has to reach each member in turn.
+   * Picks the upstream for a request that was forwarded `passes` times, or returns a refusal code. `from` identifies
+   * the client for a sticky route: a request's head or a stream's address. It is `null` for Idunn's own observation,
+   * which must reach each member in turn.
    */
   pick(passes: number, from: RequestHead | string | null, avoided?: Upstream | null): Upstream | RefusalCode;
-  /** One of several members, other than this one, takes requests. */
+  /** Whether the route has several members, and one other than this takes requests. */
   hasOther(member: Upstream): boolean;
   has(member: Upstream): boolean;
-  /** A fault of our own ended an exchange or a stream. */
+  /** An internal fault ended an exchange or a stream. */
   faulted(error: unknown): void;
 }

@@ -10,7 +10,7 @@ import type { ServingRoute } from './serving-route.ts';
 import { type Counted, type ShareSide, WindowCounts } from './tally.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
 
-/** An order as the router gets it: with the process that the candidate's listener has to belong to. */
+/** A share order as the router receives it, with the process that must own the candidate's listener. */
 export type ShareRequest = ShareOrder & { readonly candidate: StagedMember };
 
 interface SharingRoute extends ServingRoute, MemberRoute {
@@ -30,7 +30,7 @@ interface Standing {
 
 const PLACES = 10_000;
 
-/** A route's share: a candidate that is no member and gets a part of the traffic, for as long as that is renewed. */
+/** A route's share: a candidate that is not a member gets part of the traffic, for as long as the share is renewed. */
 export class RouteShare implements Sharer {
   readonly #route: SharingRoute;
   #standing: Standing | null = null;
@@ -40,7 +40,7 @@ export class RouteShare implements Sharer {
     this.#route = route;
   }
 
-  /** The candidate, also while it gets nothing new. */
+  /** The candidate, even while it gets no new requests. */
   get members(): readonly Member[] {
     return this.#standing === null ? [] : [this.#standing.member];
   }
@@ -61,7 +61,7 @@ export class RouteShare implements Sharer {
 
   set(order: ShareRequest): void {
     const { clock, timers, log, name, served } = this.#route;
-    // A renewal that the publication has overtaken.
+    // Ignore a renewal that arrives after the candidate was published.
     if (served?.members.some(({ incarnation }) => incarnation === order.candidate.incarnation) === true) return;
     const before = this.#standing;
     const isSame = before !== null && sameMember(before.member.identity, order.candidate);
@@ -82,16 +82,16 @@ export class RouteShare implements Sharer {
     this.admit();
   }
 
-  /** The candidate gets nothing more, and drains as a member does that has left. */
+  /** The candidate gets no more requests, and drains like a member that has left. */
   end(): void {
     for (const member of this.#forget()) this.#route.leaving.add(member);
   }
 
-  /** The route serves these from now on. A candidate among them keeps its connections and what is open. */
+  /** The route now serves these members. If the candidate is among them, it keeps its connections and open requests. */
   switched(members: readonly Member[]): void {
     const candidate = this.#standing?.member;
     if (candidate === undefined) return;
-    // A handover launches its candidate anew if that dies.
+    // A handover relaunches its candidate if the candidate dies.
     const isRelaunched = members.some(({ identity }) => identity.incarnation === candidate.identity.incarnation);
     if (members.includes(candidate)) this.#forget();
     else if (isRelaunched || this.#route.served === null) this.end();
@@ -109,7 +109,10 @@ export class RouteShare implements Sharer {
     return { window: order.window, percent, ...counts.read(), ...(isTcp ? { streams: true } : {}) };
   }
 
-  /** `null`: the share does not concern this request. An upgrade is no read: what follows it may write. */
+  /**
+   * Returns `null` if the share does not apply to this request. An upgrade does not count as a read, because later
+   * traffic may write.
+   */
   request(head: RequestHead): Placement | null {
     if (this.#standing === null) return null;
     const { method, upgrade, lines } = head;
@@ -131,7 +134,10 @@ export class RouteShare implements Sharer {
     return this.#standing?.counts.begin(side, client) ?? null;
   }
 
-  /** Lets go who waits for a connection of the candidate; in a tick of its own, as the one that ends is at work. */
+  /**
+   * Admits requests that wait for a connection to the candidate. It runs on the next tick, because the finishing
+   * exchange is still on the stack.
+   */
   admit(): void {
     const { line } = this.#route;
     if (line.awaitsCandidate) process.nextTick(() => line.admitToCandidate(() => !this.isFull));

@@ -4,7 +4,10 @@ import { SMALL_BYTES } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
 import type { FaultBarrier } from './fault-barrier.ts';
 
-/** Of every connection that a listener accepts. Who has sent all may close its side and wait for the answer. */
+/**
+ * The options for every accepted connection. A client that has sent everything may half-close and wait for the
+ * response.
+ */
 export const ACCEPTED = {
   noDelay: true,
   keepAlive: true,
@@ -12,15 +15,17 @@ export const ACCEPTED = {
   allowHalfOpen: true,
 } as const;
 
-/** Every read from a member lands here first. Node's own buffer for each read is a sixth of a request's cost. */
+/**
+ * Every read from a member goes into this buffer first. Node's own buffer for each read is a sixth of a request's cost.
+ */
 const SCRATCH = Buffer.allocUnsafeSlow(131_072);
 
 export const connectFailure = (code: string, because: string): Error =>
   Object.assign(new Error(because), { code, syscall: 'connect' });
 
-/** A connection to a member, yet to be connected. It fails by itself when that takes too long. */
+/** A socket to a member, not yet connected. It fails if connecting takes too long. */
 export class BackendSocket extends Socket {
-  /** Asked once it is connected, before anybody hears of that and before a byte is written. */
+  /** Runs once the socket is connected, before the `connect` event and before any byte is written. */
   check: (() => Error | null) | null = null;
 
   constructor(timers: Timers) {
@@ -52,7 +57,7 @@ interface SocketEvents {
   readonly close: () => void;
 }
 
-/** For `error`, which `close` follows. */
+/** A handler for `error` events, which are always followed by `close`. */
 export const ignore = (): void => undefined;
 
 /** Adds a listener behind the fault barrier, and returns a function that removes it. */
@@ -65,9 +70,12 @@ export function listenTo(socket: Socket, barrier: FaultBarrier, events: SocketEv
   return () => void socket.pause().off('data', data).off('drain', drain).off('end', end).off('close', close);
 }
 
-/** Ends the connection so that its peer cannot take it for a good end; TLS knows that from its missing last word. */
+/**
+ * Closes the connection so that the peer sees an error, not a clean end. A TLS peer sees it from the missing
+ * `close_notify`.
+ */
 export function reset(socket: Socket): void {
-  // Node never lets go of a connection that is reset while it ends. A Unix socket has no reset.
+  // Node leaks a connection that is reset while it is closing. A Unix socket has no reset.
   if ('encrypted' in socket || !socket.writable || socket.localPort === undefined) socket.destroy();
   else socket.resetAndDestroy();
 }

@@ -5,7 +5,7 @@ import { Handshakes } from './handshakes.ts';
 import { type Names, nameOf } from './names.ts';
 import { ACCEPTED, reset } from './socket.ts';
 
-/** A server of streams, over TLS when it is given `tls`; then the client's name (SNI) says which route it wants. */
+/** A TCP server, with TLS if `tls` is given. With TLS, the client's server name (SNI) selects the route. */
 export class StreamListener {
   readonly server: Server;
   readonly #handshakes: Handshakes;
@@ -25,12 +25,12 @@ export class StreamListener {
     this.server.maxConnections = LIMITS.clientConnectionsPerListener;
   }
 
-  /** Ends what is in the middle of a TLS handshake; streams end with their routes. */
+  /** Destroys the connections that are in a TLS handshake. Streams are closed by their routes. */
   cut(): void {
     this.#handshakes.cut();
   }
 
-  /** Another listener has its socket; streams end with their routes. */
+  /** Called after another listener has taken over the socket. Streams are closed by their routes. */
   leave(): void {}
 
   close(ended?: () => void): void {

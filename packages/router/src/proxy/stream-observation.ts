@@ -7,8 +7,8 @@ import { nameToAsk, reachable } from '../model/place.ts';
 import { peerText, type Streams } from './stream.ts';
 
 /**
- * Connects as a client would, through the stable address, and answers the member that this very connection was joined
- * to; `null` when it was joined to none in time. Nothing is sent: the backend sees a client that leaves at once.
+ * Connects through the stable address as a client would. Returns the member that this connection reached, or `null` on
+ * timeout. It sends nothing, so the backend sees a client that disconnects at once.
  */
 export function observeStream(contract: RouteContract, streams: Streams, timers: Timers): Promise<RouteMember | null> {
   const looking = streams.look();

@@ -11,16 +11,16 @@ import { Tunnel } from './tunnel.ts';
 import type { Open, StreamEnds, Upstream } from './upstream.ts';
 import { Waiter } from './waiter.ts';
 
-/** A stream that another router passes on. */
+/** A stream that another router forwards. */
 export type PassedStream = StreamEnds & { readonly passes: number };
 
 /** Tells that router that the stream has reached a member. */
 const REACHED = Buffer.from('\n');
 
-/** A connection that was made counts as an upgrade does. */
+/** An established connection is counted like an upgrade. */
 const CONNECTED = 101;
 
-/** One connection of a route of streams. It belongs to no member before it is connected, and to one from then on. */
+/** One connection on a TCP route. It is bound to one member once it is connected, and to none before. */
 export class Stream implements Open {
   readonly #route: ServingRoute;
   readonly #client: Socket;
@@ -34,13 +34,13 @@ export class Stream implements Open {
   #tunnel: Tunnel | null = null;
   readonly #waiter: Waiter;
   readonly #placement: Placement | null;
-  /** The client's address; `null` where it may be Idunn's own observation. */
+  /** The client's address, or `null` if this may be Idunn's own observation. */
   readonly #from: string | null;
   #over = false;
   index = 0;
   readonly sentAtMs = null;
 
-  /** `mayBeOwn`: it may be Idunn's own observation, which no share concerns. */
+  /** `mayBeOwn`: this may be Idunn's own observation, to which no share applies. */
   constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean, mayBeOwn: boolean, passed?: PassedStream) {
     this.#route = route;
     this.#client = client;
@@ -69,7 +69,7 @@ export class Stream implements Open {
     return peerText(this.#client.remoteAddress, this.#client.remotePort);
   }
 
-  /** Calls once with the member that the stream reached; `null` when it ended before. */
+  /** Calls `tell` once with the member that the stream reached, or with `null` if the stream closed first. */
   onReached(tell: (member: RouteMember | null) => void): void {
     if (this.#tunnel !== null || this.#over) tell(this.#member?.identity ?? null);
     else this.#reached.add(tell);
@@ -82,7 +82,7 @@ export class Stream implements Open {
     this.#barrier(() => this.#dispatch())();
   }
 
-  /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
+  /** Idunn's own observation bypasses the connection limit, because a busy service must be deployable. */
   #dispatch(): void {
     const { holding, saturated, vacant } = this.#route;
     if (!holding && (this.#reached.size > 0 || (this.#placement?.choose() ?? !(saturated || vacant)))) {
@@ -140,7 +140,7 @@ export class Stream implements Open {
     this.#tell(this.#member?.identity ?? null);
   }
 
-  /** Nothing was sent, so the stream may go to the member that is to come. */
+  /** Nothing was sent, so the stream may go to the next member. */
   #unreachable(member: Upstream, errorCode: string | undefined): void {
     member.end(this);
     this.#member = null;
@@ -160,7 +160,7 @@ export class Stream implements Open {
     if (entered === 'full') this.#refuse('request-hold-full');
   }
 
-  /** A stream has no words for a refusal: its connection is reset, and the reason is in the log. */
+  /** A raw stream cannot carry a refusal, so the connection is reset and the reason is logged. */
   #refuse(code: Code): void {
     this.#route.counts.failed();
     this.#placement?.refused('failed');
@@ -169,14 +169,14 @@ export class Stream implements Open {
     this.#end();
   }
 
-  /** A fault of our own. It is told, and ends this stream, whatever state it is in. */
+  /** Reports an internal fault and closes this stream, whatever its state. */
   #faulted(error: unknown): void {
     this.#route.faulted(error);
     this.#backend?.destroy();
     this.#client.destroy();
   }
 
-  /** Both ends have gone, or the client before it was connected. */
+  /** Cleans up once both ends have closed, or if the client closes before it is connected. */
   #end(): void {
     if (this.#tunnel !== null && !(this.#client.destroyed && this.#backend?.destroyed === true)) return;
     this.#over = true;
@@ -194,14 +194,14 @@ export class Stream implements Open {
   }
 }
 
-/** An address and port in one spelling, whichever family the socket is of. */
+/** Formats an address and port the same way for IPv4 and IPv6 sockets. */
 export const peerText = (address: string | undefined, port: number | undefined): string =>
   `${(address ?? '').replace(/^::ffff:/i, '')} ${port ?? 0}`;
 
-/** Who came, so that the router can find a connection of its own among those that its listener accepted. */
+/** Tracks accepted streams, so that the router can find its own connection among them. */
 export class Streams {
   readonly #awaited = new Map<string, (stream: Stream) => void>();
-  /** Accepted while somebody looks for one that may have come already. */
+  /** The streams accepted during a search, because the wanted one may arrive before its address is known. */
   #recent: Map<string, Stream> | null = null;
   #lookers = 0;
 
@@ -215,7 +215,7 @@ export class Streams {
     this.#awaited.get(stream.peer)?.(stream);
   }
 
-  /** From now on connections are remembered; answers the way to end that. */
+  /** Starts to remember accepted connections. The returned `end` stops that. */
   look(): { await(peer: string, found: (stream: Stream) => void): void; end(): void } {
     this.#lookers++;
     this.#recent ??= new Map();

@@ -5,7 +5,7 @@ import { LIMITS } from '../limits.ts';
 export type ShareSide = 'candidate' | 'incumbent';
 export type CountedAs = 'good' | 'clientErrors' | 'serverErrors' | 'failed' | 'clientLeft' | 'handedBack';
 
-/** Eight buckets to a doubling, from 0.1 ms to 272 s; the last takes all above too. */
+/** Eight buckets for each doubling, from 0.1 ms to 272 s. The last also counts everything above. */
 const BUCKETS = 172;
 const FIRST_MS = 0.1;
 const bucketOf = (ms: number): number => Math.min(BUCKETS - 1, Math.max(0, Math.ceil(8 * Math.log2(ms / FIRST_MS))));
@@ -13,11 +13,11 @@ const boundOf = (bucket: number): number => Number((FIRST_MS * 2 ** (bucket / 8)
 
 class SideCounts {
   readonly counts = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
-  /** With how many of its requests got a 4xx or were left. */
+  /** For each client, how many of its requests got a 4xx or were abandoned. */
   readonly clients = new Map<number, number>();
   mostOfOneClient = 0;
   readonly buckets = new Uint32Array(BUCKETS);
-  /** How often all that was open has been counted as failed. */
+  /** How many times all open requests have been counted as failed. */
   settled = 0;
 
   blame(client: number): void {
@@ -58,7 +58,7 @@ export class Counted {
     side.counts.open++;
   }
 
-  /** The first ending counts. `timed`: the wait until now is a time to the first byte. */
+  /** Only the first outcome counts. `timed` records the elapsed time as a time to first byte. */
   end(ending: CountedAs, timed = false): void {
     const { counts, buckets, settled } = this.#side;
     if (this.#ending !== null || settled !== this.#settled) return;
@@ -71,7 +71,7 @@ export class Counted {
     buckets[bucket] = (buckets[bucket] ?? 0) + 1;
   }
 
-  /** The head of the answer was good, and its end is not. */
+  /** Changes the outcome of a response that began well and ended badly. */
   revise(ending: CountedAs): void {
     if (this.#ending !== 'good') return;
     this.#ending = ending;
@@ -83,7 +83,7 @@ export class Counted {
 
 let runs = 0;
 
-/** The counts of one window. Nothing of them is on disk. */
+/** The counts of one window. They are kept only in memory. */
 export class WindowCounts {
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -106,7 +106,10 @@ export class WindowCounts {
     return new Counted(side, client, this.#clock);
   }
 
-  /** Counts no new request, and after `settleMs` the open ones as failed. A repeat never puts that off. */
+  /**
+   * Stops counting new requests, and counts the open ones as failed after `settleMs`. A repeated call never extends
+   * that.
+   */
   stop(settleMs: number): void {
     this.#withdrawSettling ??= this.#timers.after(settleMs, () => {
       for (const side of Object.values(this.#sides)) side.settle();

@@ -1,12 +1,12 @@
 import { BlockList } from 'node:net';
 
-/** Whether what a peer says about its own client is believed. */
+/** Whether a peer's forwarding headers are trusted. */
 export type TrustsPeer = (address: string) => boolean;
 
-/** Of a route that names no proxies: every process of this machine. */
+/** The default for a route that names no proxies: trust every process on this machine. */
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 
-/** `proxies` are addresses and ranges. One of IPv4 also counts as an IPv6 socket writes it. */
+/** `proxies` are addresses and ranges. An IPv4 entry also matches its IPv4-mapped IPv6 form. */
 export function trustIn(proxies: readonly string[] = LOOPBACK): TrustsPeer {
   const trusted = new BlockList();
   for (const proxy of proxies) {
@@ -14,7 +14,7 @@ export function trustIn(proxies: readonly string[] = LOOPBACK): TrustsPeer {
     if (bits === undefined) trusted.addAddress(address, familyOf(address));
     else trusted.addSubnet(address, Number(bits), familyOf(address));
   }
-  // Nearly every request that is asked about comes from the same proxy.
+  // Cache the last result, because nearly every checked request comes from the same proxy.
   let last = { address: '', isTrusted: false };
   return (address) => {
     if (address !== last.address) last = { address, isTrusted: trusted.check(address, familyOf(address)) };

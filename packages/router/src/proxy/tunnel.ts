@@ -5,23 +5,23 @@ import { Frames, GOING_AWAY } from './frames.ts';
 
 export interface TunnelEnds {
   readonly client: Socket;
-  /** Made with `allowHalfOpen`, as the client's. */
+  /** Created with `allowHalfOpen`, like the client's socket. */
   readonly backend: Socket;
-  /** What was read from each behind the upgrade. */
+  /** The bytes already read from each side after the upgrade. */
   readonly early?: { readonly fromClient: Buffer; readonly fromBackend: Buffer };
-  /** How its end is told: a close frame between two frames of a WebSocket, or a half-close. */
+  /** Selects how the end is signalled: a close frame between two WebSocket frames, or a half-close. */
   readonly speaks: 'websocket' | 'anything';
   /** Both sides are closed when neither has sent anything for this long. */
   readonly idleMs: number;
   /** Called once, when both connections have ended. */
   readonly ended: () => void;
-  /** Told of a fault of our own; both connections are cut then. */
+  /** Called for an internal fault. Both connections are then cut. */
   readonly faulted: (error: unknown) => void;
 }
 
 /**
- * Two connections joined: bytes pass as they come, each side is read only as fast as the other takes them, and the end
- * of one direction is passed on without ending the other.
+ * Joins two connections. Each side is read only as fast as the other accepts the bytes. A half-close is forwarded
+ * without closing the other direction.
  */
 export class Tunnel {
   readonly #client: Socket;
@@ -53,7 +53,7 @@ export class Tunnel {
     client.on('drain', () => backend.resume());
     let open = 2;
     const closed = barrier((other: Socket): void => {
-      // What the other side is still to be sent goes out when it has nothing more to say; else it is over at once.
+      // If the other side has finished sending, let it flush its pending output. Otherwise destroy it at once.
       if (!(other.readableEnded && other.writableEnded)) other.destroy();
       open--;
       if (open === 0) ended();
@@ -75,8 +75,8 @@ export class Tunnel {
   }
 
   /**
-   * Says that the connection is about to end. A WebSocket's client is sent `1001`, and its answer ends the backend's
-   * side too. Any other backend is sent the end of its input: it finishes its answer, and its own end is passed on.
+   * Signals that the connection is about to close. A WebSocket's client gets `1001`, and its reply closes the backend's
+   * side too. Any other backend gets a half-close, finishes its response, and its own close is forwarded.
    */
   notice(): void {
     if (this.#told) return;

@@ -5,16 +5,16 @@ import type { Absence } from './backend-address.ts';
 import type { SocketEnd } from './proxy-protocol.ts';
 import type { Backend, BackendEvents } from './sides.ts';
 
-/** What is open towards an upstream and can be closed at the end of its drain. */
+/** A request or stream that is open to an upstream, and can be closed when the upstream's drain ends. */
 export interface Open {
   /** Its place in its member's list, which only the member writes. */
   index: number;
   /** `null` for a stream, which does not end by itself and whose client connects again. */
   readonly sentAtMs: number | null;
-  /** The drain is about to end: what lives on beyond one answer is told. */
+  /** Warns long-lived streams that the drain is about to end. */
   notice(): void;
   cut(): void;
-  /** The other router has fallen silent: what still waits for its first word ends. */
+  /** The other router has gone silent. Fails this if it is still waiting for the first reply. */
   silenced(): void;
 }
 
@@ -31,7 +31,7 @@ export interface Upstream {
   /** Why it gets no requests; `null` while it does. */
   readonly absence: Absence | null;
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend;
-  /** A connection under way, which calls `reached` or has an error. */
+  /** Starts a connection, which either calls `reached` or emits an error. */
   stream(ends: StreamEnds, reached: () => void): Socket;
   begin(open: Open): void;
   end(open: Open): void;

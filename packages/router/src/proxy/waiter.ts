@@ -8,15 +8,15 @@ import type { Waiting } from './waiting-line.ts';
 export interface WaitOptions {
   readonly awaits: Waiting['awaits'];
   readonly bytes: number;
-  /** At most so long, where that is less than what is left of `holdMs`. */
+  /** A shorter limit for this wait. What remains of `holdMs` still applies. */
   readonly withinMs?: number;
   readonly go: () => void;
   readonly expired: () => void;
 }
 
 /**
- * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time
- * and the room of a hold stay its own after the switch, where it may still have to wait for a connection.
+ * Tracks the waits of one request or stream in its route's queue. All its waits together last at most `holdMs`. It
+ * keeps a hold's time and count limits after the switch, because it may still have to wait for a connection.
  */
 export class Waiter {
   readonly #route: ServingRoute;
@@ -34,7 +34,7 @@ export class Waiter {
     this.#placement = placement;
   }
 
-  /** `null` while it is not in the line. */
+  /** `null` while it is not queued. */
   get awaits(): Waiting['awaits'] | null {
     return this.#waiting?.awaits ?? null;
   }
@@ -47,7 +47,7 @@ export class Waiter {
     return Math.max(0, Math.max(this.#limitMs, this.#route.holdMs) - this.#waitedMs);
   }
 
-  /** The requests of a hold can overfill the new member's backlog. They connect again while the hold's time lasts. */
+  /** Released requests can overflow the new member's backlog. They may reconnect while the hold's time lasts. */
   mayConnectAgain(errorCode: string | undefined): boolean {
     if (errorCode !== 'ETIMEDOUT' || this.#heldSinceMs === null) return false;
     return this.#route.clock.monotonicMs() - this.#heldSinceMs < this.#limitMs;
@@ -81,7 +81,7 @@ export class Waiter {
     return 'waiting';
   }
 
-  /** Waits for the switch that is under way or for a member, else for a free connection. */
+  /** Waits for the switch in progress or for a member. Otherwise, waits for a free connection. */
   queue(bytes: number, go: () => void, refuse: (code: QueueRefusal) => void): void {
     const { holding, vacant } = this.#route;
     const isPlaced = !holding && (this.#placement?.candidate ?? null) !== null;
@@ -112,6 +112,6 @@ type QueueRefusal = (typeof REFUSALS)[keyof typeof REFUSALS]['expired' | 'full']
 
 export const headBytes = ({ target, lines }: RequestHead): number => target.length + lines.length;
 
-/** What may be buffered of a body that nobody reads yet. */
+/** How much of an unread body may be buffered. */
 export const unreadBytes = ({ framing }: RequestHead): number =>
   Math.min(framing === 'chunked' ? Number.POSITIVE_INFINITY : (framing ?? 0), LIMITS.bufferedBodyBytes);

@@ -2,11 +2,13 @@ import type { Clock, Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 import type { Budget } from './budget.ts';
 
-/** Why a request leaves the line. */
+/** Why a request leaves the queue. */
 export type Departure = 'switched' | 'released' | 'expired';
 
 export interface Waiting {
-  /** `connection`: a free one, where the route limits them. `candidate`: one of a share's candidate. */
+  /**
+   * `connection`: a free connection, if the route limits them. `candidate`: a free connection to a share's candidate.
+   */
   readonly awaits: 'switch' | 'connection' | 'candidate';
   readonly bytes: number;
   readonly withinMs: number;
@@ -20,7 +22,7 @@ interface Place {
   readonly withdrawTimer: () => void;
 }
 
-/** Requests that wait, first come first gone, within limits of time, count and bytes. */
+/** A FIFO queue of waiting requests, limited in time, count and bytes. */
 export class WaitingLine {
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -55,7 +57,7 @@ export class WaitingLine {
     return this.#forConnection.size > 0;
   }
 
-  /** Lets go who has waited longest for a connection. */
+  /** Releases the request that has waited longest for a connection. */
   admitOne(): void {
     const [first] = this.#forConnection;
     if (first !== undefined) this.#depart(first, 'released');
@@ -78,9 +80,9 @@ export class WaitingLine {
   }
 
   /**
-   * Lets everybody go who is in the line now, in order; whoever enters meanwhile waits anew. Each goes in a tick of its
-   * own, so that the first is on the wire before the last has left; no input of the router comes between. Only
-   * a very long line leaves in batches, and new requests may overtake those.
+   * Releases every request that is queued now, in order. Requests that enter meanwhile wait again. Each is released in
+   * its own tick, so that the first is on the wire before the last is released, and no I/O event runs in between. Only
+   * a very long queue is released in batches, which new requests may overtake.
    */
   letGo(departure: Departure): void {
     const leaving = Array.from(this.#places.keys()).values();

@@ -2,7 +2,7 @@ import { Frames } from './frames.ts';
 import type { Detached } from './sides.ts';
 import type { CountedAs } from './tally.ts';
 
-/** Normal closure, going away, and what stands for a frame without a code (RFC 6455, 7.4.1). */
+/** Normal closure, going away, and the code for a close frame without one (RFC 6455, 7.4.1). */
 const NORMAL: ReadonlySet<number> = new Set([1000, 1001, 1005]);
 /** Protocol error, unsupported data, invalid data, policy violation, message too big. */
 const BLAMES_CLIENT: ReadonlySet<number> = new Set([1002, 1003, 1007, 1008, 1009]);
@@ -15,9 +15,9 @@ function outcomeOf(code: number): CountedAs {
 }
 
 /**
- * Tells once how a WebSocket ends, if the service is the first to end it: by its close code, or as `failed` without a
- * close frame. A service echoes the code of a client that closes first, so that says nothing of it. Nor does a cut by
- * the router, which emits neither `end` nor `error`. It only listens: call it just before the tunnel is made.
+ * Reports once how a WebSocket ended, if the service ended it first: by its close code, or as `failed` without a close
+ * frame. It ignores a client that closes first, because the service only echoes that code. It also ignores a cut by the
+ * router, which emits neither `end` nor `error`. It only listens, so call it just before creating the tunnel.
  */
 export function watchWebSocketEnd(client: Detached, backend: Detached, tell: (ending: CountedAs) => void): void {
   const [fromClient, fromBackend] = [new Frames(), new Frames()];

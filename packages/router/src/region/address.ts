@@ -2,7 +2,9 @@ import { isIP } from 'node:net';
 import { isPrivateAddress, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 
-/** Reads `IP:PORT` or `[IP]:PORT`. A host name is refused: it could lead into a public network at any time. */
+/**
+ * Parses `IP:PORT` or `[IP]:PORT`. A host name is refused, because it could resolve to a public address at any time.
+ */
 export function privateAddress(text: string): Outcome<ListenAddress> {
   const [, wide, narrow, digits] = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = wide ?? narrow ?? '';

@@ -5,7 +5,7 @@ import type { RegionContext, RouterRegion } from './region.ts';
 import { RegionFile } from './region-file.ts';
 import { REGION_SCHEMA, type RegionState, type RouterIdentity } from './schema.ts';
 
-/** Whether the router is in a region. One that is not never loads `region.ts`, nor TLS with it. */
+/** The router's membership in a region. A router outside any region never loads `region.ts`, or TLS through it. */
 export class Membership {
   region: RouterRegion | null = null;
   readonly file: RegionFile;
@@ -16,7 +16,7 @@ export class Membership {
     this.file = new RegionFile(stateFile, () => this.region?.state ?? null);
   }
 
-  /** Takes up the table and its certificates; nothing listens yet. */
+  /** Loads the table and its certificates. Nothing listens yet. */
   async restore(): Promise<Outcome<'restored'>> {
     const read = await this.file.read();
     if (!read.ok) return read;
@@ -49,7 +49,7 @@ export class Membership {
     return await act(this.region);
   }
 
-  /** A change counts at once, and is answered when it is on disk. */
+  /** A change takes effect at once, and this returns once it is on disk. */
   async change<T>(act: (region: RouterRegion) => Outcome<T> | Promise<Outcome<T>>): Promise<Outcome<T>> {
     const outcome = await this.read(act);
     const fault = faultOf(await this.file.settled());

@@ -12,7 +12,7 @@ import type { Whereabouts } from './schema.ts';
 const MOVED: Absence = { kind: 'ended', because: 'the service has another home' };
 const SILENT: Absence = { kind: 'not-listening', because: 'its router does not answer' };
 
-/** The way to one home of a service, for what will have been passed on `passes` times when it is there. */
+/** Forwards to one home of a service. `passes` is how many times a request will have been forwarded when it arrives. */
 export class Onward implements Upstream {
   readonly identity = null;
   readonly #peer: PeerRouter;
@@ -36,7 +36,9 @@ export class Onward implements Upstream {
     return this.#pool.send(head, events, fresh);
   }
 
-  /** The home sends one byte once the stream has reached a member, so that a refusal there is one here too. */
+  /**
+   * The home sends one byte once the stream has reached a member, so that a refusal at the home is also a refusal here.
+   */
   stream(ends: StreamEnds, reached: () => void): Socket {
     const socket = this.#peer.dial({ kind: 'stream', ...this.#passed, ...ends });
     const refused = (): void => void socket.destroy(connectFailure('ECONNREFUSED', 'the home refused the stream'));
@@ -55,7 +57,7 @@ export class Onward implements Upstream {
     this.#peer.open.delete(open);
   }
 
-  /** What is open goes on: the old home answers it, or passes it on. */
+  /** Open requests continue: the old home answers or forwards them. */
   retire(): void {
     this.#retired = true;
     this.#pool.retire();

@@ -7,17 +7,17 @@ import type { PeerReply } from './wire.ts';
 
 export interface PeerSurroundings extends Pick<RouteSurroundings, 'clock' | 'timers' | 'log'> {
   readonly dial: (address: string, opening: PeerOpening) => TLSSocket;
-  /** Tells this router's stamps, and takes the other's. */
+  /** Sends this router's stamps, and receives the other's. */
   readonly exchange: (address: string) => Promise<PeerReply<News>>;
   /** Whether it is still a peer, or the home of a service. */
   readonly isWanted: (address: string) => boolean;
   readonly forget: (address: string) => void;
 }
 
-/** Another member's router. The exchange of stamps also tells whether it is there, so no request waits to find out. */
+/** Another member's router. The stamp exchange also detects whether it is up, so no request has to wait to find out. */
 export class PeerRouter {
   readonly address: string;
-  /** What is passed on to it now. */
+  /** The requests and streams that are being forwarded to it. */
   readonly open = new Set<Open>();
   /** Why it does not answer; `null` while it does. */
   silence: { readonly because: string; readonly sinceMs: number } | null = null;
@@ -37,7 +37,7 @@ export class PeerRouter {
     return this.#surroundings.dial(this.address, opening).on('secureConnect', sign).on('data', sign);
   }
 
-  /** Now, or right after the exchange that is under way. */
+  /** Exchanges stamps now, or right after the exchange in progress. */
   exchange(): void {
     if (this.#state === 'resting') this.#rest(0);
     else this.#state = 'asking-again';
@@ -55,7 +55,7 @@ export class PeerRouter {
     if (!isWanted(this.address) && this.open.size === 0) return forget(this.address);
     const signs = this.#signs;
     const reply = await exchange(this.address);
-    // A router that is late because it is busy with our own requests is there.
+    // A router that replies late because it is busy with our own requests still counts as up.
     if ('said' in reply || (!reply.refused && signs !== this.#signs)) this.#answered();
     else this.#missed(reply.because, reply.refused);
     const { up, down } = LIMITS.exchangeEveryMs;
@@ -68,7 +68,7 @@ export class PeerRouter {
     this.silence = null;
   }
 
-  /** A router that refuses connections is stopping, and still answers what it has; or its kernel ends that. */
+  /** A router that refuses connections is stopping. It still answers its open requests, or its kernel closes them. */
   #missed(because: string, refused: boolean): void {
     const { clock, log } = this.#surroundings;
     if (this.silence === null) log.write('peer-silent', { address: this.address, because });

@@ -17,7 +17,7 @@ export class RegionFile {
     this.#render = render;
   }
 
-  /** An unreadable file is loud: without its table the router would serve a home that has been replaced. */
+  /** An unreadable file is a refusal: without its table, the router would serve a home that has been replaced. */
   async read(): Promise<Outcome<RegionState | null>> {
     const unreadable = (because: string): Outcome<never> =>
       refused(refusal('router-state-unreadable', `The router does not start: ${this.#path} ${because}.`));
@@ -27,7 +27,7 @@ export class RegionFile {
       const parsed = regionStateSchema.safeParse(JSON.parse(bytes.toString('utf8')));
       return parsed.success ? ok(parsed.data) : unreadable(`is not valid: ${faultsOf(parsed.error)}`);
     } catch (error) {
-      // A message of the parser would quote the text, and the key with it.
+      // The parser's message would quote the text, including the key.
       return unreadable(error instanceof SyntaxError ? 'is no JSON' : `cannot be read: ${String(error)}`);
     }
   }
@@ -42,13 +42,13 @@ export class RegionFile {
     return this.#next;
   }
 
-  /** Resolves once the file holds what is known, written anew only after a write that failed. */
+  /** Resolves once the file is up to date. It writes again only if the last write failed. */
   async settled(): Promise<Written> {
     const last = await this.#last;
     return last.kind === 'durable' ? last : this.write();
   }
 
-  /** From now on the file is a successor's. */
+  /** Stops writing, because a successor now owns the file. */
   async pause(): Promise<void> {
     await this.settled();
     this.#paused = true;

@@ -27,7 +27,7 @@ export interface PortSurroundings extends Pick<RouteSurroundings, 'clock' | 'tim
   readonly challengeOf: (name: string) => PendingChallenge | null;
 }
 
-/** The router that the client reached has said who the client is. */
+/** Keeps the forwarding headers from the first router, which has already identified the client. */
 const AS_TOLD: Forwarding = {
   forwardedLines: (_host, _target, told) =>
     Array.from(told ?? [], ([name, value]) => `${name.replace(/\b[a-z]/g, upper)}: ${value}\r\n`).join(''),
@@ -40,7 +40,7 @@ const LISTEN_AGAIN_MS = 1_000;
 export class RegionPort {
   readonly server: Server;
   readonly text: string;
-  /** Why it does not listen; it keeps trying. */
+  /** Why the port is not listening. It keeps retrying. */
   problem: Refusal | null = null;
   readonly #address: ListenAddress;
   readonly #surroundings: PortSurroundings;
@@ -69,7 +69,7 @@ export class RegionPort {
     if (fault !== null) timers.after(LISTEN_AGAIN_MS, () => void this.listen());
   }
 
-  /** Stops listening; resolves when every connection has ended. */
+  /** Stops listening, and resolves when every connection has closed. */
   close(idle: 'now' | 'after-answer'): Promise<void> {
     this.#closed = true;
     this.#connections.close(idle);

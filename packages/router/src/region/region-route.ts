@@ -21,8 +21,8 @@ export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> 
 }
 
 /**
- * The route of one service of the region on this machine. It is the route of the machine's own deployment where there
- * is one, so that what waits in its line goes on to the new home.
+ * The route on this machine for one service of the region. If the machine has its own deployment of the service, that
+ * route is reused, so that its queued requests go on to the new home.
  */
 export class RegionRoute {
   route: LiveRoute;
@@ -43,7 +43,7 @@ export class RegionRoute {
     this.route = ground.newRoute(service, service);
   }
 
-  /** Why the route is not served here as its package says. */
+  /** Why the route is not served here as the service's package specifies. */
   get problem(): Refusal | null {
     if (this.#refusal !== null || this.#contract === null) return this.#refusal;
     const lacking = this.#ground.places.certificates.states(this.#contract).find((one) => one.expiresAtMs === null);
@@ -51,7 +51,7 @@ export class RegionRoute {
     return refusal('route-certificate-awaited', `This machine has no certificate for ${lacking.names.join(', ')} yet.`);
   }
 
-  /** Requests go the entry's way from now on; `listen` brings its contract into force. */
+  /** Routes requests according to this entry from now on. `listen` applies its contract. */
   follow(entry: TableEntry, self: Self): void {
     const before = this.route;
     this.#wanted = entry.contract;
@@ -71,7 +71,7 @@ export class RegionRoute {
     if (before !== this.route) this.#letGo(before);
   }
 
-  /** Never fails: what cannot be served is a `problem`, and is tried again. */
+  /** Never fails. A contract that cannot be served becomes a `problem`, and is retried. */
   listen(retryMs: number = LIMITS.edgeRetryMs.first): Promise<void> {
     const { turns, places, log, timers } = this.#ground;
     const { route } = this;
@@ -99,7 +99,7 @@ export class RegionRoute {
     this.#letGo(this.route);
   }
 
-  /** Without its certificate a route does not listen: it could be the one that a shared listener shows by default. */
+  /** A route does not listen without its certificate, because a shared listener might present that one by default. */
   async #admit(wanted: RouteContract | null, route: LiveRoute): Promise<Refusal | null> {
     const { places } = this.#ground;
     const before = this.#contract;
@@ -111,7 +111,7 @@ export class RegionRoute {
       const refused = usable?.ok === false ? usable.refusal : places.taken(wanted, route.target);
       if (refused !== null || !isCurrent()) return refused;
     }
-    // An inherited socket has clients from its first moment on.
+    // Serve before binding, because an inherited socket has clients immediately.
     if (before === null) this.#serve(wanted);
     const bound = await places.bind(wanted, route);
     if (!isCurrent()) return null;

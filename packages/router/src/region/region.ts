@@ -43,7 +43,7 @@ export class RouterRegion {
   #wire: PeerWire;
   #peers: readonly RegionPeer[];
 
-  /** Requests go the table's way at once; nothing listens before `join`. `changed`: `state` is another. */
+  /** Requests follow the table at once, but nothing listens before `join`. `changed` is called when `state` changes. */
   constructor(ground: RegionContext, state: RegionState, changed: () => void) {
     this.#ground = ground;
     this.#changed = changed;
@@ -91,14 +91,17 @@ export class RouterRegion {
     return port.problem === null ? ok('joined') : refused(port.problem);
   }
 
-  /** A route of this machine has come or gone; without `service`: any, or a certificate. */
+  /**
+   * Call this when a route of this machine was added or removed. Omit `service` if any route or a certificate may have
+   * changed.
+   */
   async review(service?: string): Promise<void> {
     const entries = [...this.#entries.values()].filter((entry) => service === undefined || entry.service === service);
     for (const entry of entries) this.#enter(entry);
     await Promise.all(entries.flatMap((entry) => this.#routes.get(entry.service)?.listen() ?? []));
   }
 
-  /** One with a public address is refused, and hinders none of the others. */
+  /** A peer with a public address is refused, but the other peers are still set. */
   setPeers(peers: readonly RegionPeer[]): Outcome<'set'> {
     const others = peers.filter(({ member, address }) => member !== this.#self.member && privateAddress(address).ok);
     if (!isDeepStrictEqual(others, this.#peers)) this.#changed();
@@ -135,7 +138,8 @@ export class RouterRegion {
       const problem = part?.problem ?? null;
       return problem === null ? [] : [{ service, refusal: problem }];
     });
-    // On its home, such a service is only entering or leaving the region.
+    // Ignore a name clash on the service's home, where it only means that the service is entering or leaving the
+    // region.
     const namesakes = [...this.#entries.values()].filter(
       ({ service, state, home }) => state === 'set' && home?.member !== this.#self.member && this.#isLocal(service),
     );
@@ -145,7 +149,7 @@ export class RouterRegion {
     };
   }
 
-  /** Tells what was passed on that the router is about to end, or ends it. */
+  /** Warns forwarded requests and streams that the router is about to stop, or cuts them. */
   tell(what: 'notice' | 'cut'): void {
     for (const router of this.#routers.values()) for (const open of Array.from(router.open)) open[what]();
     if (what === 'cut') this.port?.cut();
@@ -200,7 +204,7 @@ export class RouterRegion {
     route.follow(entry, this.#self);
   }
 
-  /** Whether this machine serves a target of that name which is not in the region. Its route is its own (F9). */
+  /** Whether this machine serves a target with that name outside the region. Such a target keeps its own route (F9). */
   #isLocal(service: string): boolean {
     return [...this.#ground.own.values()].some(
       ({ target, served }) => target === service && served !== null && served.contract.inRegion !== true,
@@ -234,7 +238,7 @@ export class RouterRegion {
     return router;
   }
 
-  /** Anybody may ask for a challenge, so all who ask at once share one question. */
+  /** Anyone can request a challenge, so concurrent requests share one query to the home. */
   #challengeFromHome(name: string): Promise<PendingChallenge | null> | null {
     const [home] = [...this.#entries.values()].flatMap((entry) =>
       entry.contract?.tls?.acme === true && entry.contract.names.includes(name) ? (this.#homeOf(entry) ?? []) : [],

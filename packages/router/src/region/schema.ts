@@ -15,11 +15,14 @@ export type RegionPeer = z.infer<typeof peerSchema>;
 
 const whereabouts = { service: name, stamp: z.int().min(1), home: peerSchema.nullable(), moving: z.boolean() };
 
-/** Where a service is, as routers tell each other. What a later version adds is ignored. */
+/** Where a service is, as routers exchange it. Fields added by later versions are ignored. */
 export const whereaboutsSchema = z.object(whereabouts);
 export type Whereabouts = z.infer<typeof whereaboutsSchema>;
 
-/** What the daemon says of a service. `contract`: left out, it stays as it was; `null`, the service has no route. */
+/**
+ * The daemon's order for a service. An omitted `contract` stays unchanged, and `null` means that the service has no
+ * route.
+ */
 export const edgeSchema = z.strictObject({ ...whereabouts, contract: contractSchema.nullable().exactOptional() });
 export type EdgeOrder = z.infer<typeof edgeSchema>;
 
@@ -28,7 +31,7 @@ const entrySchema = z.strictObject({
   contract: contractSchema.nullable(),
   /** `heard`: the daemon never named the service. `removed`: only the stamp counts, so that no peer brings it back. */
   state: z.enum(['set', 'heard', 'removed']),
-  /** The boot in which this machine's daemon named this stamp; `null`: only another router did. */
+  /** The boot in which this machine's daemon reported this stamp. `null` if only another router reported it. */
   run: name.nullable(),
 });
 export type TableEntry = z.infer<typeof entrySchema>;
@@ -43,7 +46,7 @@ export const regionStateSchema = z.strictObject({
 });
 export type RegionState = z.infer<typeof regionStateSchema>;
 
-/** What a router says of itself in an exchange of stamps. */
+/** What a router sends about itself in a stamp exchange. */
 export const newsSchema = z.object({
   member: name,
   run: name,
@@ -63,7 +66,7 @@ export const openingSchema = z.discriminatedUnion('kind', [
 ]);
 export type PeerOpening = z.infer<typeof openingSchema>;
 
-/** Why this router does not serve a route of the region; `service: null`: why no other router reaches it. */
+/** Why this router does not serve a route of the region. With `service: null`, why other routers cannot reach it. */
 export interface TrafficProblem {
   readonly service: string | null;
   readonly refusal: Refusal;
@@ -75,7 +78,7 @@ export interface RegionReport {
   readonly problems: readonly TrafficProblem[];
 }
 
-/** Another router has named a higher stamp than this one knew. */
+/** Another router has reported a higher stamp than this one knew. */
 export interface StampHeard {
   readonly kind: 'heard';
   readonly service: string;

@@ -17,14 +17,14 @@ import { jsonOf } from '../state/replay.ts';
 import { privateAddress } from './address.ts';
 import type { PeerOpening } from './schema.ts';
 
-/** A pre-shared key in TLS 1.3 goes with SHA-256 (RFC 8446, 4.2.11). No authority is trusted. */
+/** A pre-shared key in TLS 1.3 uses SHA-256 (RFC 8446, 4.2.11). No certificate authority is trusted. */
 const TLS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256', ca: [] as string[] } as const;
 const IDENTITY = 'idunn-region/1';
 const LF = 0x0a;
 
 /**
  * Connections between routers: TLS 1.3 with the region's key as the pre-shared key. Each side proves that it has the
- * key, over the other's fresh random values, so nothing that was said before can be played again.
+ * key over the other's fresh random values, so no earlier message can be replayed.
  */
 export class PeerWire {
   readonly #psk: Buffer;
@@ -41,7 +41,7 @@ export class PeerWire {
     return createServer({ ...ACCEPTED, ...TLS, handshakeTimeout: LIMITS.handshakeMs, pskCallback }, accept);
   }
 
-  /** A connection under way. An error with the `syscall` `connect` means that nothing was sent. */
+  /** Starts a connection. An error whose `syscall` is `connect` means that nothing was sent. */
   dial(address: string, opening: PeerOpening): TLSSocket {
     const place = privateAddress(address);
     if (!place.ok) throw new Error('an address was taken without its check');
@@ -50,7 +50,7 @@ export class PeerWire {
       allowHalfOpen: true,
       secureContext: this.#context,
       pskCallback: () => ({ psk: this.#psk, identity: IDENTITY }),
-      // Only asked of a server that shows a certificate in place of the key.
+      // Called only if the server presents a certificate instead of the pre-shared key.
       checkServerIdentity: () => new Error('it does not have the key of the region'),
     };
     const socket = connect(options);
@@ -66,7 +66,7 @@ export class PeerWire {
     return socket;
   }
 
-  /** One question on a connection of its own. */
+  /** Sends one request on its own connection. */
   ask<T>(address: string, opening: PeerOpening, schema: z.ZodType<T>): Promise<PeerReply<T>> {
     const socket = this.dial(address, opening);
     return new Promise((resolve) => {
@@ -78,12 +78,12 @@ export class PeerWire {
   }
 }
 
-/** `refused`: the machine is there, and nobody listens. */
+/** `refused`: the machine is up, but nothing listens on the port. */
 export type PeerReply<T> = { readonly said: T } | { readonly because: string; readonly refused: boolean };
 
 export const lineOf = (message: unknown): string => `${JSON.stringify(message)}\n`;
 
-/** Reads one line of JSON, and leaves the connection paused with what follows it. */
+/** Reads one line of JSON, then pauses the connection and leaves the remaining bytes unread. */
 export function readLine<T>(
   socket: Socket,
   schema: z.ZodType<T>,

@@ -29,12 +29,12 @@ export function faultOf(written: Written): Refusal | null {
   }
 }
 
-/** The state at hand, without what the keeper adds itself. */
+/** Returns the current state, without the fields that the persister adds. */
 type Render = () => Omit<RouterState, 'schema' | 'sequence'>;
 
 /**
- * Keeps the router's state on disk. Snapshots are made durable whole while they are staged; a publication appends one
- * line to a journal, so that nothing waits for a sync between the switch and its acknowledgement.
+ * Persists the router's state. A whole snapshot is made durable when it is staged. A publication only appends one line
+ * to a journal, so no sync comes between the switch and its acknowledgement.
  */
 export class StatePersister {
   readonly #path: string;
@@ -76,7 +76,7 @@ export class StatePersister {
     const state: RouterState = { schema: STATE_SCHEMA, sequence, ...this.#render() };
     const written = await replaceFile(this.#path, `${JSON.stringify(state)}\n`);
     if (written.kind === 'durable' && sequence === this.#sequence) {
-      // Every marker is in the durable state file, and none can be under way: the count did not move.
+      // The sequence has not changed, so every marker is in the durable state file and none is being written.
       ftruncateSync(this.#journal.fd, 0);
       this.#journalBroken = false;
     }
@@ -84,9 +84,9 @@ export class StatePersister {
   }
 
   /**
-   * Notes a publication that was made in memory just now. Once it answers `written` the publication survives the
-   * router's death; `durable` is called when it survives a loss of power too. After `lost`, a write of the whole state
-   * is under way.
+   * Records a publication that was just made in memory. Once this returns `written`, the publication survives a crash
+   * of the router. `durable` is called when it also survives power loss. After `lost`, a write of the whole state is in
+   * progress.
    */
   async mark(route: string, stage: string, durable: () => void): Promise<'written' | 'lost'> {
     this.#sequence++;
@@ -95,7 +95,7 @@ export class StatePersister {
       if (this.#journalBroken) throw new Error('the journal ends in a torn line');
       await this.#journal.write(line);
     } catch {
-      // Nothing may follow a torn line; a whole write of the state empties the journal.
+      // Nothing may follow a torn line. Writing the whole state empties the journal.
       this.#journalBroken = true;
       void this.persist().then((written) => written.kind === 'durable' && durable());
       return 'lost';
@@ -104,7 +104,7 @@ export class StatePersister {
     return 'written';
   }
 
-  /** One sync at a time; whoever comes while one is under way shares the one after it. */
+  /** Runs one sync at a time. Callers that arrive during a sync share the next one. */
   async #sync(): Promise<void> {
     await this.#syncing?.catch(() => undefined);
     this.#syncing ??= this.#journal.datasync().finally(() => {
@@ -121,9 +121,9 @@ export class StatePersister {
 }
 
 /**
- * Reads what was served last and opens the keeper. `render` gives the state at hand when it is to be written; it is
- * first called after this function resolved. Refuses an unreadable state (F9) and, at a first start, a disk that cannot
- * be written.
+ * Reads the last served state and opens the persister. `render` returns the current state for each write, and is first
+ * called after this function resolves. Refuses an unreadable state (F9) and, on the first start, a disk that cannot be
+ * written.
  */
 export async function openState(
   path: string,

@@ -15,7 +15,7 @@ export function takeLock(stateFile: string): Outcome<{ close(): void }> {
   }
 }
 
-/** Takes the lock back from a successor that is ending; refused when another router has it for good. */
+/** Retakes the lock from a successor that is exiting. Refused if another router keeps it. */
 export async function takeLockAgain(stateFile: string, timers: Timers): Promise<ReturnType<typeof takeLock>> {
   for (let waitedMs = 0; ; waitedMs += LIMITS.takeBackEveryMs) {
     const lock = takeLock(stateFile);

@@ -4,15 +4,13 @@ import { decidePublish, type RouteRecord } from '../model/snapshot.ts';
 
 export interface Replayed {
   readonly state: RouterState;
-  /** Bytes of the journal that hold whole lines; a torn line behind them was never acknowledged. */
+  /** The length of the journal's complete lines. A torn line after them was never acknowledged. */
   readonly journalBytes: number;
 }
 
 /**
- * What the router served last, from its state file and the journal of publications since. Pure.
- *
- * Whatever does not fit is a refusal: an unreadable state is loud, never empty (F9). Only two absent files are a first
- * start.
+ * Rebuilds the last served state from the state file and the journal of later publications. Pure. Any inconsistency is
+ * a refusal: an unreadable state is never treated as empty (F9). It is a first start only if both files are absent.
  */
 export function replay(fleet: string, stateText: string | null, journalText: string | null): Outcome<Replayed> {
   if (stateText === null) {

@@ -1,4 +1,4 @@
-/** Lets changes pass while it is open; closing it waits for those that are under way and keeps later ones waiting. */
+/** Lets changes run while it is open. Closing it waits for those in progress and blocks later ones. */
 export class Gate {
   #inside = 0;
   #closed: PromiseWithResolvers<void> | null = null;
@@ -15,7 +15,7 @@ export class Gate {
     }
   }
 
-  /** Resolves once nothing is under way any more. */
+  /** Resolves once no change is in progress. */
   async close(): Promise<void> {
     this.#closed ??= Promise.withResolvers();
     if (this.#inside === 0) return;

@@ -1,17 +1,17 @@
 import { Server } from 'node:net';
 import type { ToPredecessor, ToSuccessor } from './messages.ts';
 
-/** Where a successor finds the sockets that its predecessor listens with. */
+/** Gives a successor its predecessor's listening sockets. */
 export interface Inheritance {
-  /** Calls `adopt` with the socket at once when it comes; `false` when there is none. */
+  /** Calls `adopt` as soon as the socket arrives. Resolves with `false` if there is none. */
   take(address: string, adopt: (from: Server) => void): Promise<boolean>;
 }
 
 export const NOTHING_INHERITED: Inheritance = { take: () => Promise.resolve(false) };
 
 /**
- * Resolves once the predecessor has let go, by its word or by its death; then this process is the router. A socket must
- * be listened with in the turn in which it comes, else what is accepted meanwhile reaches nobody.
+ * Resolves once the predecessor has sent `go` or died. This process is then the router. It must listen on an inherited
+ * socket in the turn in which the socket arrives, or connections accepted meanwhile are lost.
  */
 export async function inherit(): Promise<Inheritance & { close(): void }> {
   const wanted = new Map<string, (from: Server | null) => void>();

@@ -1,12 +1,12 @@
 /**
- * What a router and its successor say to each other, over the channel that a child has to its parent. A listening
- * socket goes with its answer as a handle: both processes hold the same socket then, so that no connection, accepted or
- * not, is lost when the first lets go of it, and no stranger can ever bind beside it (F26).
+ * The messages between a router and its successor, over the child's IPC channel. A listening socket is sent as a handle
+ * with its reply, so both processes hold the same socket. No connection, accepted or not, is lost when the predecessor
+ * closes it, and no other process can bind the address in between (F26).
  */
 export type ToPredecessor =
-  /** Its code is loaded; it has touched nothing yet. */
+  /** The successor has loaded its code, and has changed nothing yet. */
   { readonly kind: 'up' } | { readonly kind: 'want'; readonly address: string };
 
 export type ToSuccessor =
-  /** State, lock and control socket are the successor's to take. */
+  /** The successor may now take the state, the lock and the control socket. */
   { readonly kind: 'go' } | { readonly kind: 'listener'; readonly address: string };

@@ -4,14 +4,14 @@ import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { startHelper } from '@idunn/kernel/helper';
 import type { ToPredecessor, ToSuccessor } from './messages.ts';
 
-/** What a router has that its successor takes over. */
+/** What a router hands over to its successor. */
 export interface Estate {
-  /** The successor by argv. */
+  /** The successor's argv. */
   readonly argv: readonly [string, ...string[]];
   readonly logFile: string;
   /** Why nothing can be handed over now; `null` when it can. */
   readonly busy: () => string | null;
-  /** Ends all changes, and lets go of control socket and lock; what serves goes on. */
+  /** Blocks all changes, and releases the control socket and the lock. Routes keep serving. */
   readonly letGo: () => Promise<void>;
   /** The socket that listens on an address. */
   readonly listener: (address: string) => Server | null;
@@ -20,8 +20,9 @@ export interface Estate {
 }
 
 /**
- * Starts the successor and hands everything over. Until it answers `handed-over` this router serves; when the successor
- * refuses or dies before it serves, it goes on as before (F9). `superseded`: somebody else serves the fleet.
+ * Starts the successor and hands everything over. This router serves until the result is `handed-over`. If the
+ * successor refuses or dies before it serves, this router continues as before (F9). `superseded` means that another
+ * router now serves the fleet.
  */
 export async function handOver(estate: Estate, timers: Timers): Promise<Outcome<'handed-over' | 'superseded'>> {
   const { argv, logFile } = estate;

@@ -26,9 +26,14 @@ export type PendingChallenge = z.infer<typeof challengeSchema>;
 export const ACME_PROTOCOL = 'acme-tls/1';
 const CHALLENGE_PATH = '/.well-known/acme-challenge/';
 
-/** Answers an authority's challenges. They are read from their files when asked for, so they survive a restart. */
+/**
+ * Answers a certificate authority's challenges. They are read from their files on demand, so they survive a restart.
+ */
 export class Challenges {
-  /** Asks the home of a name's service, which makes its orders; `null`: that is no other machine. */
+  /**
+   * Asks the home of the name's service, which places its ACME orders. Returns `null` unless the home is another
+   * machine.
+   */
   fromHome: (name: string) => Promise<PendingChallenge | null> | null = () => null;
   readonly #state: string;
   readonly #isManaged: (name: string) => boolean;
@@ -46,12 +51,18 @@ export class Challenges {
     return bodyOf(this.pending(name)) ?? this.fromHome(name)?.then(bodyOf) ?? null;
   }
 
-  /** The certificate for a handshake of TLS-ALPN-01 (RFC 8737, 3). The home comes first: a file here may be old. */
+  /**
+   * The certificate for a TLS-ALPN-01 handshake (RFC 8737, 3). The home is asked first, because a local file may be
+   * stale.
+   */
   contextFor(name: string): SecureContext | Promise<SecureContext | null> | null {
     return this.fromHome(name)?.then(challengeContext) ?? challengeContext(this.pending(name));
   }
 
-  /** A client chooses the name, so only one of a contract becomes a path. A damaged file fails only its order. */
+  /**
+   * The client chooses the name, so only a name from a contract is used in a path. A damaged file fails only its own
+   * order.
+   */
   pending(name: string): PendingChallenge | null {
     if (!this.#isManaged(name)) return null;
     try {

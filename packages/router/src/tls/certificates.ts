@@ -13,9 +13,9 @@ type Source = PairFiles & { readonly name?: string };
 
 interface Held {
   readonly files: Source;
-  /** The last pair that was whole: it is served until a newer one is (F26). */
+  /** The last usable pair. It is served until a newer one is usable (F26). */
   pair: Pair | null;
-  /** Why what the files hold now is not served. */
+  /** Why the files' current content is not served. */
   problem: Refusal | null;
   readonly watchers: readonly FSWatcher[];
   withdrawReading: (() => void) | null;
@@ -26,7 +26,7 @@ const idOf = ({ certificate, key, name }: Source): string => name ?? `${certific
 
 /**
  * The certificates of all routes. Each pair of files is read when a route first names it, and again when its directory
- * tells of a change; connections that stand keep what they began with.
+ * changes. Existing connections keep their certificate.
  */
 export class Certificates {
   readonly challenges: Challenges;
@@ -38,7 +38,7 @@ export class Certificates {
   readonly #log: Log;
   readonly #changed: (what: 'served' | 'problem') => void;
 
-  /** `changed` is called when another pair is served from now on, or the files have another problem. */
+  /** `changed` is called when a different pair is served, or when the files have a new problem. */
   constructor(
     state: string,
     { clock, timers, log }: { readonly clock: Clock; readonly timers: Timers; readonly log: Log },
@@ -53,8 +53,8 @@ export class Certificates {
   }
 
   /**
-   * Reads the pairs of a contract that is to be staged: what cannot be served is refused before it is saved. A pair of
-   * which an earlier version is served is no reason to hold a deployment up; its problem is told by `states`.
+   * Reads the pairs of a contract before it is staged, so that an unusable one is refused before it is saved. If an
+   * earlier version of a pair is being served, a problem does not block the deployment. `states` reports it instead.
    */
   async admit(contract: RouteContract): Promise<Outcome<'usable'>> {
     for (const files of this.#sources(contract)) {
@@ -67,7 +67,7 @@ export class Certificates {
     return ok('usable');
   }
 
-  /** Reads the pairs of what is served already; a faulty one is a problem of that route and of no other. */
+  /** Reads the pairs of a contract that is already served. A faulty pair affects only that route. */
   async resume(contract: RouteContract): Promise<void> {
     for (const files of this.#sources(contract)) {
       const held = this.#hold(files);
@@ -76,7 +76,7 @@ export class Certificates {
     }
   }
 
-  /** What a client is shown that asks for `name`: the first certificate that is for it, else the first of all. */
+  /** The certificate for a client that requests `name`: the first that matches, or else the first of all. */
   pairFor(contract: RouteContract, name: string): Pair | null {
     if (contract.tls?.acme === true) {
       const own = contract.names.includes(name) ? name : (contract.names[0] ?? '');
@@ -102,7 +102,7 @@ export class Certificates {
     await Promise.all([...this.#held.values()].map(({ reading }) => reading));
   }
 
-  /** Forgets what none of these contracts names. */
+  /** Drops the certificates that none of these contracts uses. */
   keep(contracts: readonly RouteContract[]): void {
     const used = new Set(contracts.flatMap((contract) => this.#sources(contract).map(idOf)));
     for (const [id, held] of this.#held) if (!used.has(id)) this.#drop(id, held);
@@ -127,8 +127,8 @@ export class Certificates {
   #hold(files: Source): Held {
     const known = this.#held.get(idOf(files));
     if (known !== undefined) return known;
-    // The directories, not the files: a renewal puts another file, or another link, in the place of the old one.
-    // Of a file of ACME the daemon tells.
+    // Watch the directories, not the files, because a renewal replaces the file or the link. ACME files are not
+    // watched: the daemon reports their changes.
     const { name } = files;
     const directories = new Set(name === undefined ? [dirname(files.certificate), dirname(files.key)] : []);
     // A route that moves from files to ACME keeps its certificate until the first one is issued (I7).
@@ -157,7 +157,7 @@ export class Certificates {
     }
   }
 
-  /** A pair is two files: what follows closely belongs to the same change. */
+  /** Debounces the read, because a pair is two files that change close together. */
   #soon(held: Held): void {
     held.withdrawReading?.();
     held.withdrawReading = this.#timers.after(LIMITS.certificateSettleMs, () => {
@@ -184,7 +184,7 @@ export class Certificates {
       if (told !== read.refusal.reason) this.#changed('problem');
       return;
     }
-    // A route that returns to ACME finds the file of its last time. An expired one replaces no valid pair (I7).
+    // A route that returns to ACME finds its old file. An expired certificate must not replace a valid pair (I7).
     const isValid = (pair: Pair | null): boolean => pair !== null && pair.untilMs > this.#clock.wallMs();
     if (held.files.name !== undefined && isValid(held.pair) && !isValid(read.value)) return;
     held.pair = read.value;

@@ -17,16 +17,18 @@ export interface Pair {
   readonly context: SecureContext;
   /** Whether the certificate is for this host name. */
   readonly fits: (name: string) => boolean;
-  /** The names that it is for, as it says them. */
+  /** The host names that the certificate lists. */
   readonly names: readonly string[];
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/** Others may read it, or another than its owner may write it: then the key is no secret, or not the owner's. */
+/** Mode bits that let others read the key, or anyone but its owner write it. Such a key cannot be trusted. */
 const TOO_OPEN = 0o026;
 
-/** Reads both files as they are now; refused as `route-certificate-unusable` with the reason, the key never in it. */
+/**
+ * Reads both files. A failure is refused as `route-certificate-unusable`, with a reason that never contains the key.
+ */
 export async function readPair(files: PairFiles): Promise<Outcome<Pair>> {
   const unusable = (because: string): Outcome<never> =>
     refused(
@@ -63,8 +65,9 @@ export function placeholderPair(): Pair {
 }
 
 /**
- * A client's second greeting (RFC 8446, 4.1.4) is read under the context that its name chose. Node lets a context
- * choose a protocol only once a socket with ALPN was made of it; without one such a client would get no HTTP/2.
+ * A client's second ClientHello (RFC 8446, 4.1.4) is handled under the context that its server name selected. Node lets
+ * a context choose a protocol only after a socket with ALPN was created from it. Without this dummy socket, such a
+ * client would get no HTTP/2.
  */
 export function contextOf(credentials: Pair['credentials']): Pair['context'] {
   const { createSecureContext, TLSSocket } = process.getBuiltinModule('node:tls');
@@ -73,7 +76,10 @@ export function contextOf(credentials: Pair['credentials']): Pair['context'] {
   return secureContext;
 }
 
-/** PEM is text; what is not goes as it is, because notes around a certificate may be in any encoding. */
+/**
+ * Decodes the file as text if possible. Otherwise returns the raw bytes, because notes around a PEM block may be in any
+ * encoding.
+ */
 async function contentOf(path: string, forbidden: number): Promise<string | Buffer> {
   let file: FileHandle | undefined;
   try {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { secret } from './secret.ts';
 
 export const gitlink = z.object({
-  /** Relative to the whole tree, whatever submodules lie between. */
+  /** Relative to the top-level tree, even for a nested submodule. */
   path: z.string(),
   origin: z.string(),
   /** The ref of that origin that was proven to contain the commit. */
@@ -13,7 +13,7 @@ export const gitlink = z.object({
 });
 
 const anyRunner = {
-  /** Program name as the recipe's argv[0] writes it, to an absolute path of the host, or in the image. */
+  /** Maps a program name, as written in the recipe's argv[0], to an absolute path on the host or in the image. */
   allowedPrograms: z.record(z.string(), z.string()),
   /** Environment for every step of the profile; nothing else is inherited. */
   environment: z.record(z.string(), z.string()),
@@ -33,15 +33,15 @@ export const stepLimits = z.object({
 export const networkProfile = z.object({
   name: z.string(),
   hosts: z.array(z.object({ host: z.string(), port: z.int() })),
-  /** At once. */
+  /** The maximum number of concurrent connections. */
   connections: z.int(),
-  /** In both directions together, for each step. */
+  /** The traffic limit per step, for both directions together. */
   maxBytes: z.number(),
 });
 
 const confinedRunner = {
   ...anyRunner,
-  /** Host directories and files that are shown, read-only. */
+  /** Host directories and files that are mounted read-only. */
   mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
   /** Character devices of the host that are passed on. */
   devices: z.exactOptional(z.array(z.string())),
@@ -74,14 +74,14 @@ export const runner = z.discriminatedUnion('kind', [
 export const stepCaching = z.object({
   inputs: z.array(z.string()),
   outputs: z.array(z.string()),
-  /** For all results that are kept of the target. */
+  /** The limit for all cached results of the target together. */
   limitBytes: z.number(),
 });
 
 export const dockerfileBuild = z.object({
   file: z.string(),
   context: z.string(),
-  /** Absent: the last one. */
+  /** Defaults to the last stage. */
   stage: z.exactOptional(z.string()),
   args: z.record(z.string(), z.string()),
   /** Where the image is saved. */
@@ -97,9 +97,9 @@ export const step = z.object({
   cwd: z.string(),
   timeoutMs: z.number(),
   outputLimitBytes: z.number(),
-  /** Absent: it runs in every build. */
+  /** If omitted, the step runs in every build. */
   cache: z.exactOptional(stepCaching),
-  /** Present: the step builds this, and `argv` only describes it. */
+  /** If set, the step builds this Dockerfile, and `argv` is only a description. */
   dockerfile: z.exactOptional(dockerfileBuild),
 });
 
@@ -108,6 +108,6 @@ export const artifact = z.object({
   /** Relative to the staged tree, after the steps ran; for an input, its id. */
   path: z.string(),
   kind: z.enum(['file', 'directory']),
-  /** Present: a pinned input that is sealed as an executable file. */
+  /** Set for a pinned input that is sealed as an executable file. */
   from: z.literal('input').optional(),
 });

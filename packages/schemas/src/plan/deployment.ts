@@ -6,7 +6,7 @@ export const deadlines = z.object({
   startMs: z.number(),
   warmingMs: z.number(),
   handoverMs: z.number(),
-  /** Term of a `relinquish`: how long the incumbent waits for its answer's consequence. */
+  /** The term of a `relinquish`: how long the incumbent waits for the follow-up to its response. */
   relinquishMs: z.number(),
   readyMs: z.number(),
   routeMs: z.number(),
@@ -23,9 +23,9 @@ export const steward = z.object({
 export const capability = z.object({ name: z.string(), schema: z.string(), compatible: z.array(z.string()) });
 
 export const contract = z.object({
-  /** By which the documents of two builds are paired. */
+  /** The id that pairs the documents of two builds. */
   id: z.string(),
-  /** Names the fleet's checker. */
+  /** Selects one of the fleet's checkers. */
   kind: z.string(),
   artifact: z.string(),
   path: z.string(),

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 export const systemd = z.object({
   driver: z.literal('systemd'),
-  /** What the names of its units begin with; `null`: `idunn-` and the fleet's id. */
+  /** The prefix of the unit names. `null` means `idunn-` plus the fleet's id. */
   namespace: z.string().nullable(),
   /** The binding names no user, so systemd allocates one. */
   dynamicUser: z.boolean(),
@@ -27,7 +27,7 @@ export const container = z.object({
   devices: z.array(z.string()),
   /** Directories of the image that are writable, empty and in memory. */
   scratch: z.array(z.string()),
-  /** Directories of the state, by their name in its root, that the image expects at a path of its own. */
+  /** Directories of the state, by name within the state root, that the image expects at its own paths. */
   stores: z.array(z.object({ path: z.string(), mount: z.string() })),
   /** The program's fixed port in its own network; a relay leads there from the endpoint's socket. */
   port: z.exactOptional(z.int()),
@@ -36,12 +36,12 @@ export const container = z.object({
 
 export const nomad = z.object({ driver: z.literal('nomad') });
 
-/** Who starts a program in the daemon's place. */
+/** The external manager that starts a program instead of the daemon. */
 export const manager = z.discriminatedUnion('driver', [systemd, container, nomad]);
 
 export const haproxy = z.object({ driver: z.literal('haproxy') });
 
 export const nginx = z.object({ driver: z.enum(['nginx', 'nginx-stream']) });
 
-/** Who carries a route in the router's place. */
+/** The external proxy that serves a route instead of the router. */
 export const proxy = z.discriminatedUnion('driver', [haproxy, nginx]);

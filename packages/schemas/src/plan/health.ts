@@ -2,7 +2,10 @@ import { z } from 'zod';
 import { launchValue } from './launch.ts';
 
 const anyHealth = {
-  /** Path answered with 2xx while healthy, used to see the route serve; `null` without an HTTP route. */
+  /**
+   * A path that responds with 2xx while the service is healthy, used to confirm that the route serves. `null` without
+   * an HTTP route.
+   */
   path: z.string().nullable(),
   /** A presence older than this is stale, in milliseconds of the monotonic clock. */
   freshnessMs: z.number(),

@@ -7,7 +7,7 @@ export const limits = z.object({
   memoryBytes: z.number().nullable(),
   processes: z.number().nullable(),
   openFiles: z.number().nullable(),
-  /** Thousandths of one core; absent: no limit. */
+  /** Thousandths of one core. If omitted, there is no limit. */
   cpuMillis: z.exactOptional(z.number()),
   logBytes: z.number(),
   logFiles: z.number(),
@@ -44,16 +44,16 @@ export const program = z.discriminatedUnion('kind', [
 
 export const writablePaths = z.object({
   artifact: z.string(),
-  /** Directories that begin with what the release holds there, and end with the activation. */
+  /** Directories that start with the release's content at that path, and are discarded when the activation ends. */
   scratch: z.array(z.string()),
-  /** Where stores appear; `store` is the id of one of the state's stores. */
+  /** Where stores are mounted. `store` is the id of one of the state's stores. */
   mounts: z.array(z.object({ path: z.string(), store: z.string() })),
 });
 
 export const compiledFile = z.object({
   artifact: z.string(),
   path: z.string(),
-  /** The interpreter's words, with `{input}` and `{output}`. */
+  /** The interpreter's arguments, with `{input}` and `{output}`. */
   args: z.array(z.string()),
   timeoutMs: z.number(),
 });
@@ -77,7 +77,7 @@ export const launch = z.object({
     })
     .nullable(),
   limits,
-  /** Whom the program runs as; the second user takes turns with the first. Left out: the daemon's own user. */
+  /** The user that the program runs as. A second user alternates with the first. Defaults to the daemon's own user. */
   identity: z.exactOptional(
     z.object({
       users: z
@@ -88,7 +88,7 @@ export const launch = z.object({
     }),
   ),
   manager: z.exactOptional(manager),
-  /** Scratch paths and mounted stores in the service's artifact. Left out: it is read-only. */
+  /** Scratch paths and mounted stores in the service's artifact. If omitted, the artifact is read-only. */
   writable: z.exactOptional(writablePaths),
   singleProcess: z.boolean(),
   compiled: z.exactOptional(z.array(compiledFile)),
@@ -104,7 +104,7 @@ export const launch = z.object({
       }),
     ),
   ),
-  /** Further processes beside the main one. */
+  /** Additional processes that run alongside the main one. */
   companions: z.exactOptional(
     z.array(
       z.object({

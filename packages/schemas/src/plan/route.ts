@@ -6,9 +6,9 @@ export const listenAddress = z.object({ host: z.string(), port: z.int() });
 export const routeTls = z.object({
   /** Absolute paths of PEM files; the first pair serves a client that names no host. Empty only with `acme`. */
   certificates: z.array(z.object({ certificate: z.string(), key: z.string() })),
-  /** Each of the route's names gets a certificate from the fleet's authority. */
+  /** Each of the route's names gets a certificate from the fleet's certificate authority. */
   acme: z.literal(true).optional(),
-  /** Whether clients are offered HTTP/2; left out: they are. */
+  /** Whether clients are offered HTTP/2. Defaults to true. */
   http2: z.boolean().optional(),
 });
 
@@ -25,39 +25,42 @@ export const route = z.object({
   /** Route name, unique in the fleet. */
   name: z.string(),
   listen: listenAddress,
-  /** `http`: requests, upgraded connections too. `tcp`: streams of bytes. */
+  /** `http`: requests, including upgraded connections. `tcp`: byte streams. */
   protocol: z.enum(['http', 'tcp']),
   /**
-   * Host names in lower case by which the route is told apart on its address, `*.` for one label of any name; empty:
-   * what no other route of the address takes.
+   * Lower-case host names that distinguish the route on its address. `*.` matches any one label. If empty, the route
+   * gets whatever no other route on the address matches.
    */
   names: z.array(z.string()),
-  /** The router speaks TLS with the clients; `null`: it does not. */
+  /** The TLS settings with which the router serves clients. `null` means no TLS. */
   tls: routeTls.nullable(),
-  /** Where plain HTTP requests are answered with the same address under https; `null`: nowhere. */
+  /** The address that redirects plain HTTP requests to the same URL under https. `null` if there is none. */
   redirect: listenAddress.nullable(),
-  /** Tells the backend of a stream who its client is (PROXY protocol version 2). */
+  /** Passes the client's address to a stream's backend (PROXY protocol version 2). */
   proxyProtocol: z.boolean(),
   /** A stream or an upgraded connection in which nothing was sent for this long is closed. */
   idleMs: z.number(),
   holdMs: z.number(),
   holdRequests: z.number(),
   holdBytes: z.number(),
-  /** Path prefixes by which it is told apart under its names; left out: what no other route of them takes. */
+  /**
+   * Path prefixes that distinguish the route under its names. If omitted, the route gets whatever no other route with
+   * those names matches.
+   */
   prefixes: z.array(z.string()).optional(),
   /** The service gets the path without its prefix, and the prefix in `X-Forwarded-Prefix`. */
   stripPrefix: z.literal(true).optional(),
-  /** What keeps a client with one replica: `client`, its address, or `cookie:NAME`. Left out: nothing. */
+  /** What pins a client to one replica: `client` (its address) or `cookie:NAME`. If omitted, clients are not pinned. */
   sticky: z.string().optional(),
-  /** Its requests follow the service to another machine; left out: they stay on this one. */
+  /** Requests follow the service to another machine. If omitted, they stay on this one. */
   inRegion: z.literal(true).optional(),
-  /** Who carries it; left out: the built-in router. */
+  /** The proxy that serves the route. Defaults to the built-in router. */
   proxy: z.exactOptional(proxy),
-  /** Its addresses are allowed in Idunn's table of the firewall while it has a member. */
+  /** Idunn's firewall table allows the route's addresses while the route has a member. */
   firewall: z.exactOptional(z.literal(true)),
-  /** Addresses and ranges whose forwarded headers are believed; left out: loopback. */
+  /** Addresses and ranges whose forwarded headers are trusted. Defaults to loopback. */
   trustedProxies: z.array(z.string()).optional(),
-  /** The router speaks HTTP/2 without TLS to the service; left out: HTTP/1.1. */
+  /** The router uses HTTP/2 without TLS to reach the service. Defaults to HTTP/1.1. */
   serviceProtocol: z.literal('h2c').optional(),
   limits: routeLimits.optional(),
 });
@@ -67,18 +70,18 @@ export const siteHeaders = z.object({ path: z.string(), values: z.record(z.strin
 export const site = z.object({
   /** The id of the `directory` artifact that is served. */
   artifact: z.string(),
-  /** Holds one directory for each transaction that brought a release. */
+  /** Holds one directory for each transaction that deployed a release. */
   releaseRoot: z.string(),
-  /** The symbolic link that names the directory which is served. */
+  /** The symbolic link that points to the served directory. */
   currentLink: z.string(),
-  /** The operator's file that each flip copies beside the artifact; `destination` is a single name. */
+  /** The operator's file that each flip copies next to the artifact. `destination` is a single file name. */
   carry: z.object({ source: z.string(), destination: z.string() }).nullable(),
-  /** The page that answers a navigation to a path without a file, relative to the artifact; `null`: 404. */
+  /** The page that is served for a navigation to a path without a file, relative to the artifact. `null` means 404. */
   fallback: z.string().nullable(),
-  /** How long after a flip the hashed assets of the releases before it are still found. */
+  /** How long after a flip the hashed assets of earlier releases are still served. */
   keepAssetsMs: z.number(),
-  /** Names with a dot in front that are served. */
+  /** Dotfile names that are served. */
   dotfiles: z.array(z.string()).optional(),
-  /** Where several set one header of a file, the last wins. */
+  /** If several entries set the same header for a file, the last one wins. */
   headers: z.array(siteHeaders).optional(),
 });

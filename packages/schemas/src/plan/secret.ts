@@ -4,9 +4,9 @@ const anySecret = {
   name: z.string(),
   /** The environment variables that get its value. */
   variables: z.exactOptional(z.array(z.string())),
-  /** The text around the value, for a variable that holds more, such as a URL. Absent: none does. */
+  /** The text before and after the value, for variables that contain more than the secret, such as a URL. */
   around: z.exactOptional(z.record(z.string(), z.object({ before: z.string(), after: z.string() }))),
-  /** The service of a region with which the value of a file or a command travels. */
+  /** The region service with which the value of a file or command secret is transferred. */
   carriedFor: z.exactOptional(z.string()),
 };
 
@@ -16,7 +16,7 @@ export const storedSecret = z.object({
   ...anySecret,
   /** The target that `idunn secret set` stored it for. */
   storedFor: z.string(),
-  /** Its name there, if that target is a provider. */
+  /** The secret's name at that target, if that target is a provider. */
   storedAs: z.exactOptional(z.string()),
 });
 

@@ -16,11 +16,13 @@ export const state = z.object({
   accepts: z.array(z.string()),
   root: z.string(),
   stores: z.array(stateStore),
-  /** The group that the state's files carry; absent: the workload's own. Only with a user of the workload's own. */
+  /**
+   * The group of the state's files. Defaults to the workload's own group. Set only if the workload has its own user.
+   */
   group: z.exactOptional(namedGroup),
   /**
-   * Where the lease row lives. `rows`: in every SQLite store, compared by each write. `file`: beside the owner claim,
-   * because the program would never compare it; only the end of every process then fences.
+   * Where the lease row is stored. `rows`: in every SQLite store, where each write checks it. `file`: next to the owner
+   * claim, because the program would never check it. In that case only the exit of every process is a fence.
    */
   lease: z.enum(['rows', 'file']),
   /** The strongest proof that any of the stores needs. */
@@ -28,11 +30,11 @@ export const state = z.object({
 });
 
 export const rehearsal = z.object({
-  /** From the start of the copy's program to its first good reading. */
+  /** The time allowed from starting the program on the copy to its first good reading. */
   timeoutMs: z.number(),
   /** A larger state is not copied, and the deployment is refused before its fence. */
   copyLimitBytes: z.number(),
-  /** The program keeps its network, and so reaches its real providers. Absent: it has none. */
+  /** The program keeps network access, so it reaches its real providers. If omitted, it has no network. */
   network: z.exactOptional(z.literal(true)),
 });
 

@@ -28,30 +28,39 @@ type Planned<Schema> = Frozen<z.output<Schema>>;
 export type SecretGrant = Planned<typeof secret>;
 export type FileSecret = Planned<typeof fileSecret>;
 export type StoredSecret = Planned<typeof storedSecret>;
-/** The value is what a command of the operator's prints. */
+/** A secret whose value is the output of an operator's command. */
 export type CommandSecret = Extract<SecretGrant, { command: unknown }>;
 
-/** A submodule, at exactly the commit that the tree records, from the origin that the binding admits for its path. */
+/** A submodule, at exactly the commit that the tree records, from the origin that the binding allows for its path. */
 export type Gitlink = Planned<typeof gitlink>;
 /** What the binding grants to one runner profile. */
 export type RunnerGrant = Planned<typeof runner>;
-/** Steps run as Idunn's own user with all that it can see and reach; never as root. */
+/** Steps run as Idunn's own user, with all of that user's access. They never run as root. */
 export type HostNativeGrant = Extract<RunnerGrant, { kind: 'host-native' }>;
-/** Steps run confined: they see the system's programs, these mounts and their stage, and reach only this network. */
+/**
+ * Steps run in a sandbox. They see only the system's programs, these mounts and their stage, and can reach only this
+ * network.
+ */
 export type BubblewrapGrant = Extract<RunnerGrant, { kind: 'bubblewrap' }>;
-/** The same in a container, where an image takes the place of the system's programs. */
+/** Like `BubblewrapGrant`, but in a container whose image replaces the system's programs. */
 export type ContainerGrant = Extract<RunnerGrant, { kind: 'container' }>;
-/** The machine's container engine builds a Dockerfile. Its variables are build arguments, and it admits no program. */
+/**
+ * The machine's container engine builds a Dockerfile. The grant's variables are build arguments, and it allows no
+ * programs.
+ */
 export type DockerfileGrant = Extract<RunnerGrant, { kind: 'dockerfile' }>;
 export type ConfinedGrant = BubblewrapGrant | ContainerGrant;
-/** For all processes of one step together; `null`: none. */
+/** Limits for all processes of one step together. `null` means no limit. */
 export type StepLimits = Planned<typeof stepLimits>;
-/** The only places that a step may connect to, through a proxy of ours. */
+/** The only destinations that a step may connect to, through Idunn's proxy. */
 export type NetworkProfile = Planned<typeof networkProfile>;
 export type PlannedStep = Omit<Planned<typeof step>, 'argv'> & { readonly argv: readonly [string, ...string[]] };
-/** A step that sees only its inputs, and whose outputs are reused while those stay. Paths are of the staged tree. */
+/**
+ * A cached step sees only its inputs, and its outputs are reused while the inputs are unchanged. Paths are relative to
+ * the staged tree.
+ */
 export type StepCaching = Planned<typeof stepCaching>;
-/** Paths are of the staged tree. */
+/** Paths are relative to the staged tree. */
 export type DockerfileBuild = Planned<typeof dockerfileBuild>;
 export type ArtifactSpec = Planned<typeof artifact>;
 
@@ -59,19 +68,23 @@ export type ResourceLimits = Planned<typeof limits>;
 export type NamedGroup = Planned<typeof namedGroup>;
 /** The paths of the service's artifact that its processes can write. Every other path stays as it was sealed. */
 export type WritablePaths = Planned<typeof writablePaths>;
-/** A sealed file that the service's interpreter compiles ahead. The result stands for it in the service's words. */
+/**
+ * A sealed file that the service's interpreter precompiles. The compiled file replaces it in the service's arguments.
+ */
 export type CompiledFile = Planned<typeof compiledFile>;
 /** How the service shows its health. */
 export type HealthContract = EmbeddedHealth | AttendedHealth;
-/** It embeds the workload protocol and signs presence itself. */
+/** The service embeds the workload protocol and signs its own presence. */
 export type EmbeddedHealth = Extract<Planned<typeof health>, { kind: 'idunn' }>;
 type Attended = Extract<Planned<typeof health>, { kind: 'attended' }>;
-/** It knows nothing of Idunn: the attendant probes it and signs its presence. */
+/** The service knows nothing about Idunn. The attendant probes it and signs its presence. */
 export type AttendedHealth = Omit<Attended, 'probe'> & { readonly probe: Probe };
 type Word = Planned<typeof launchValue>;
 export type Probe =
   | Exclude<Attended['probe'], { kind: 'command' }>
-  /** Ends with exit code 0. The program is a file of an artifact, or the launch contract's own interpreter. */
+  /**
+   * The command must exit with code 0. Its program is a file of an artifact, or the launch contract's own interpreter.
+   */
   | { readonly kind: 'command'; readonly argv: readonly [Word, ...Word[]] };
 
 export type StateContract = Planned<typeof state>;
@@ -82,29 +95,32 @@ export type RegionContract = Planned<typeof region>;
 
 export type RouteContract = Planned<typeof route>;
 export type RouteTls = Planned<typeof routeTls>;
-/** What is left out is not limited, but for the router's own time for a first byte. */
+/** An omitted field means no limit, except that the router has its own first-byte timeout. */
 export type RouteLimits = Planned<typeof routeLimits>;
 export type ListenAddress = Planned<typeof listenAddress>;
 export type SiteContract = Planned<typeof site>;
-/** Response headers for the files that `path` matches. It begins with a slash, and may hold `*`. */
+/** Response headers for the files that `path` matches. `path` begins with a slash and may contain `*`. */
 export type SiteHeaders = Planned<typeof siteHeaders>;
 
 /** Frozen at planning, in milliseconds. */
 export type PhaseDeadlines = Planned<typeof deadlines>;
-/** A user who may stop deployments of the target beside the operator, by a file that only that user owns. */
+/**
+ * A user who, in addition to the operator, may freeze deployments of the target through a file that only that user
+ * owns.
+ */
 export type Steward = Planned<typeof steward>;
 export type PlannedCapability = Planned<typeof capability>;
 /** A document that says what clients may rely on. `path` is empty for the whole artifact. */
 export type PlannedContract = Planned<typeof contract>;
-/** Whether incumbent and candidate may stand side by side; where they cannot, the operator's reason is in the plan. */
+/** Whether incumbent and candidate may run side by side. If not, the plan records the operator's reason. */
 export type RolloutContract = Planned<typeof rollout>;
 
 export type SystemdSettings = Planned<typeof systemd>;
-/** A container for each activation. */
+/** Runs each activation in its own container. */
 export type ContainerContract = Planned<typeof container>;
 /** An allocation for each activation. */
 export type NomadContract = Planned<typeof nomad>;
-/** The proxy that carries a route in the router's place. */
+/** The external proxy that serves a route instead of the router. */
 export type ProxyContract = Planned<typeof proxy>;
 export type HaproxyContract = Planned<typeof haproxy>;
 export type NginxContract = Planned<typeof nginx>;

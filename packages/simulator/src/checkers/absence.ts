@@ -6,16 +6,16 @@ import { mayLie } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgotten, forgottenDeeds } from './restored.ts';
 
-/** How long a death may be unheard of. */
+/** How long a process's death may go unnoticed. */
 const UNHEARD_MS = 1_000;
 
 /**
- * I10: what was not found, timed out or could not be read never counts as stopped, dead, healthy or admitted. What
- * Idunn tells of a process is held against what was true of it: one that is told dead or exited did end, one that is
- * told admitted lives, and where nobody is told to be left neither lease nor route names anybody.
+ * I10: something that was not found, timed out or could not be read never counts as stopped, dead, healthy or admitted.
+ * Checks Idunn's reports on each process against the truth. A process reported dead or exited has exited, and one
+ * reported admitted is alive. If none is reported left, neither the lease nor the route names one.
  */
 export function absence({ world, scenario }: Judged): readonly Violation[] {
-  // A driver that tells what is not so is believed, and what another fleet does is told by nobody here.
+  // Skip these scenarios: Idunn believes a lying driver, and another fleet's actions are not reported here.
   if (mayLie(scenario) || scenario.rival !== undefined) return [];
   const seen = new Seen(world);
   return world.ledger.entries.flatMap((entry): Violation[] => {
@@ -25,15 +25,18 @@ export function absence({ world, scenario }: Judged): readonly Violation[] {
   });
 }
 
-/** What was true so far, and whom Idunn shows to serve. */
+/** What has really happened so far, and which activation Idunn shows as serving. */
 class Seen {
   readonly #world: World;
   readonly #alive = new Set<string>();
   readonly #endedMs = new Map<string, number>();
-  /** Targets to the time of the last end that nobody had asked for. */
+  /** For each target, the time of its last unrequested exit. */
   readonly #lostMs = new Map<string, number>();
   readonly #begunMs = new Map<string, number>();
-  /** Whom the status shows to serve each target; what an engine told as it died nobody heard. */
+  /**
+   * The activation that the status shows as serving each target. Read from the records, because a dying engine's events
+   * are lost.
+   */
   readonly #onDuty = new Map<string, string>();
 
   readonly #forgotten: ReadonlySet<string>;
@@ -53,7 +56,8 @@ class Seen {
       case 'ended':
         this.#alive.delete(entry.activation);
         this.#endedMs.set(entry.activation, entry.atMs);
-        // To records that were put back an end that they had asked for later is one that nobody asked for.
+        // After the records were restored from a backup, a stop that was requested after that backup counts as
+        // unrequested.
         if (!entry.asked || this.#unrecorded.has(entry))
           this.#lostMs.set(this.#world.activations.get(entry.activation)?.target ?? '', entry.atMs);
         return;
@@ -91,7 +95,7 @@ class Seen {
     }
   }
 
-  /** A restart says what became of the one that it replaces. */
+  /** Checks what a restart reports about the process that it replaces. */
   #restarts({ target, note, transaction, phase }: Extract<Entry, { kind: 'told-phase' }>): string | null {
     if (phase !== 'activation-issued' || note !== 'died' || this.#begunMs.has(transaction)) return null;
     const served = this.#onDuty.get(target);
@@ -110,7 +114,7 @@ class Seen {
   #nobody({ target, transaction, outcome, row, route }: Extract<Entry, { kind: 'told-ended' }>): string | null {
     if (outcome === 'operator-required' || this.#onDuty.has(target)) return null;
     const all = [...(row === null || row === 'nobody' ? [] : [row]), ...(route ?? [])];
-    // Data that a region has put in place names the launch of another machine.
+    // Data that a region has installed names another machine's launch.
     const named = all.filter((activation) => !this.#forgotten.has(activation) && activation !== ELSEWHERE.activation);
     return named.length === 0 ? null : `${transaction} was told ${outcome}, and ${named[0]} is left named`;
   }

@@ -5,8 +5,8 @@ import type { Violation } from './judged.ts';
 const WELL: ReadonlySet<string | undefined> = new Set(['admitted', 'unchanged', 'done']);
 
 /**
- * Holds each batch as it was first stored against the transactions that were stored after it. What the batch says of
- * its own progress is believed only where it says that it has ended.
+ * Checks each batch, as first stored, against the transactions stored after it. The batch's own progress is trusted
+ * only to show that it has ended.
  */
 export function batches(world: World): readonly Violation[] {
   const asked = new Map<string, BatchRecord>();

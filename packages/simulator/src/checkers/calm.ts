@@ -1,14 +1,14 @@
 import type { Misfortune, Scenario } from '../scenario.ts';
 import type { FaultName } from '../strikes.ts';
 
-/** What may befall the world of a scenario, by the name under which the scenario has it. */
+/** The faults that a scenario may contain, by their field names in the scenario. */
 export interface Allowed {
   readonly spans?: readonly (keyof Scenario)[];
   readonly strikes?: readonly FaultName[];
   readonly misfortune?: Misfortune;
 }
 
-/** Nothing befalls the world but this, and the deaths of Idunn at its crash points. */
+/** Whether the scenario has no faults except the allowed ones and Idunn's crashes at its crash points. */
 export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfortune }: Allowed): boolean {
   const apart: readonly string[] = ['deploys', 'strikes', ...spans];
   const faults = Object.entries(scenario).filter(([name, value]) => {
@@ -42,13 +42,13 @@ const MISLEADING: ReadonlySet<FaultName | undefined> = new Set(['answer-lost', .
 const meets = ({ strikes = [], meets: met }: Scenario, faults: ReadonlySet<FaultName | undefined>): boolean =>
   [met?.fault, ...strikes.map(({ fault }) => fault)].some((fault) => faults.has(fault));
 
-/** A driver may tell what is not so. */
+/** Whether a driver may give false replies. */
 export const mayLie = (scenario: Scenario): boolean => (scenario.wrongChance ?? 0) > 0 || meets(scenario, LIES);
 
-/** An answer may be lost, or be overtaken by what was asked after it. */
+/** Whether a reply may be lost, or overtaken by a later request. */
 export const mayMislead = (scenario: Scenario): boolean =>
   scenario.lostChance + (scenario.overtakenChance ?? 0) > 0 || meets(scenario, MISLEADING);
 
-/** What was asked may be carried out after what was asked later. */
+/** Whether a request may be carried out after a later one. */
 export const mayOvertake = (scenario: Scenario): boolean =>
   (scenario.overtakenChance ?? 0) > 0 || meets(scenario, OVERTAKEN);

@@ -76,9 +76,9 @@ export const check = (judged: Judged): readonly Violation[] => [
 ];
 
 /**
- * An exception in Idunn's own code is a defect, whatever became of the run. A store that says so is none, nor is a
- * collection whose answer was lost: it is told, and the next conclusion collects again. So it is with the
- * start and stop of a job, whose process is looked at next.
+ * An exception in Idunn's own code is a defect, however the run ended. A `StoreFault` is not. Nor is a lost reply to a
+ * collection, which is reported and repeated at the next conclusion. The same goes for starting and stopping a job,
+ * whose process is checked next.
  */
 export const ownFaults = ({ world, faults }: Pick<Judged, 'world' | 'faults'>): readonly Violation[] =>
   faults

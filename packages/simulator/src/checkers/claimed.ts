@@ -3,12 +3,12 @@ import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** From the reading of a standing to the deed that it allowed. */
+/** The time allowed between reading a standing and the action that it permitted. */
 const SLACK_MS = 5;
 
 /**
- * R1: nothing starts without the claim. A grant needs the claim, an announced package and an epoch of the stamp. Once a
- * leave is answered nothing writes, a failed arrival leaves no process, and every move is answered.
+ * R1: nothing starts without the claim. A grant needs the claim, an announced package and an epoch of the stamp.
+ * Nothing writes after a leave has returned, a failed arrival leaves no process, and every move returns.
  */
 export function claimed({ world, scenario, ended }: Judged): readonly Violation[] {
   if (scenario.home === undefined) return [];
@@ -37,7 +37,7 @@ class Claim {
     this.#target = target;
   }
 
-  /** Answers what the entry breaks. */
+  /** Returns the violation that this entry causes, or `null`. */
   take(entry: Entry): string | null {
     if ('activation' in entry && this.#world.activations.get(entry.activation ?? '')?.target !== this.#target)
       return null;

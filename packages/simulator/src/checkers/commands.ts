@@ -4,12 +4,12 @@ import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** A refusal that promises nothing about an earlier answer. */
+/** Refusals that imply nothing about an earlier reply. */
 const UNTOLD: ReadonlySet<string | null> = new Set(['intake-uncertain', 'operation-unknown']);
 
 /**
- * I12: every command has one durable outcome. One operation is one transaction, however often it is asked for; a repeat
- * is answered as at first; another request under its id is refused; and what was withdrawn ends withdrawn.
+ * I12: every command has one durable outcome. One operation is one transaction, however often it is requested. A repeat
+ * gets the same reply, and a different request with the same id is refused. A cancelled command ends as cancelled.
  */
 export function commands(world: World): readonly Violation[] {
   let run = new Map<string, string>();
@@ -26,7 +26,7 @@ export function commands(world: World): readonly Violation[] {
       case 'backed-up':
         copied = { run: new Map(run), answers: new Map(answers), cancelled: new Set(cancelled) };
         return null;
-      // What was taken since went with the records: it is run again when it is asked for again.
+      // Commands accepted since the backup were lost with the records, so they run again if they are requested again.
       case 'restored':
         ({ run, answers, cancelled } = copied);
         return null;

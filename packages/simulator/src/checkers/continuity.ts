@@ -8,14 +8,14 @@ import type { Judged, Violation } from './judged.ts';
 import { isShutOut } from './migrations.ts';
 import { forgotten, forgottenDeeds, isHeld } from './restored.ts';
 
-/** The longest wait between two attempts, with the start of a program on top. */
+/** The longest wait between two attempts, plus a program's start time. */
 const LONGEST_WAIT_MS = 300_000 + 10_000;
-/** The same for one that is stuck past its fence: its cap, and the time that a launch takes to fail. */
+/** The same for a target that is stuck past its fence: its backoff cap, plus the time that a launch takes to fail. */
 const LONGEST_STUCK_MS = 5_000 + 10_000;
 
 const targetOf = (incarnation: IncarnationKey): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
 
-/** What each target was told to have admitted last, unless it was taken down since. */
+/** The incarnation last reported as admitted for each target, unless the target was taken down since. */
 export function admittedByTarget(world: World): ReadonlyMap<string, IncarnationKey> {
   const lost = forgottenDeeds(world);
   const admitted = new Map<string, IncarnationKey>();
@@ -29,9 +29,9 @@ export function admittedByTarget(world: World): ReadonlyMap<string, IncarnationK
 }
 
 /**
- * I9: what is admitted is restarted for ever. Once faults have ceased every target that ever admitted anything is
- * served: somebody of it lives, is active, and is named by lease and route. While nobody lived, and no hold stood, the
- * next launch never came later than the longest wait.
+ * I9: an admitted release is restarted forever. Once faults have stopped, every target that ever admitted a release is
+ * served: one of its processes is alive, active, and named by the lease and the route. While no process was alive and
+ * no hold was engaged, the next launch always came within the longest wait.
  */
 export const continuity = (judged: Judged): readonly Violation[] =>
   [...admittedByTarget(judged.world).keys()].flatMap((target) => {
@@ -43,8 +43,8 @@ export const continuity = (judged: Judged): readonly Violation[] =>
   });
 
 /**
- * What must still come true of a target once faults have ceased; `null`: nothing. One that is stuck past its fence is
- * launched again and again by itself, and no launch of it may ever last.
+ * What a target still lacks once faults have stopped, or `null`. A target that is stuck past its fence is relaunched
+ * automatically again and again, and possibly no launch survives.
  */
 export function unsettled(
   { world, results, deploys, shapes }: Pick<Judged, 'world' | 'results' | 'deploys' | 'shapes'>,
@@ -61,7 +61,9 @@ export function unsettled(
   return isTrying ? null : `${target} is stuck, and nothing of it was launched since ${last.atMs} ms`;
 }
 
-/** Another transaction has come after the one that was stuck: what holds the lease is continuity's, with its waits. */
+/**
+ * Whether another transaction followed the stuck one. Continuity then restarts the lease holder, with its own waits.
+ */
 function isReplaced(world: World, target: string): boolean {
   const stuck = world.ledger
     .of('told-ended')
@@ -73,10 +75,11 @@ function isReplaced(world: World, target: string): boolean {
 const isActivationOf = (world: World, activation: string, target: string): boolean =>
   world.processes.get(activation)?.activation.target === target;
 
-/** What keeps a target from being served: somebody lives, is active, and both authorities name it. `null`: nothing. */
+/** Why a target is not served, or `null`. It needs a live, active process that both the lease and the route name. */
 function missing(world: World, target: string, shape: TargetShape | undefined): string | null {
   const stateful = (shape?.stores ?? 0) > 0;
-  // Without state nothing names a launch whose records went when older ones were put back: it is not the one on duty.
+  // For a stateless target, a launch whose records were lost in a restore is named nowhere, so it is not the serving
+  // one.
   const unknown = stateful ? new Set<string>() : forgotten(world);
   const every = [...world.processes.values()].filter((one) => one.activation.target === target);
   const launched = every.filter(({ id }) => !unknown.has(id));
@@ -94,7 +97,7 @@ function missing(world: World, target: string, shape: TargetShape | undefined): 
   return shape?.routed !== true || routed === true ? null : `${holder.id} is active, and no route leads to it`;
 }
 
-/** Spans in which nothing of the target lived, cut where a hold stood. */
+/** Finds overlong periods in which no process of the target was alive, excluding time under a hold. */
 function longGaps(world: World, target: string): readonly Violation[] {
   const found: Violation[] = [];
   let living = 0;

@@ -2,7 +2,7 @@ import { keeps, operationsAt, revisionOf } from '../world/contracts.ts';
 import { commitOf, digestOf } from '../world/sources.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** No build starts that may lack an operation of the one admitted last, unless that pair was allowed. */
+/** Checks that no build starts which may lack an operation of the last admitted build, unless that pair was allowed. */
 export function contracts({ world, shapes, deploys }: Judged): readonly Violation[] {
   if (Object.values(shapes).every(({ contract }) => contract === undefined)) return [];
   const found: Violation[] = [];

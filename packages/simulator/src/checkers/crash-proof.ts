@@ -5,8 +5,8 @@ import type { Judged, Violation } from './judged.ts';
 import { Forgetting, forgotten } from './restored.ts';
 
 /**
- * I6: a death of Idunn resumes the exact transaction. Intents are durable before effects, what a death interrupted goes
- * on to the end that it had without it, no launch is made twice, and completion is never inferred.
+ * I6: after a crash, Idunn resumes the exact transaction. Intents are durable before effects, an interrupted
+ * transaction ends as it would have without the crash, nothing is launched twice, and completion is never inferred.
  */
 export const crashProof = (judged: Judged): readonly Violation[] => [
   ...intents(judged.world),
@@ -15,16 +15,16 @@ export const crashProof = (judged: Judged): readonly Violation[] => [
   ...completeTooEarly(judged.world),
 ];
 
-/** Where nothing else befell it, a good deployment ends as it does without a death. */
+/** If there was no other fault, a good deployment must end as it does without a crash. */
 function notResumed({ world, results, deploys, scenario }: Judged): readonly Violation[] {
   const deaths = world.ledger.of('crash').length;
   const calm = isCalmBut(scenario, { strikes: ['daemon-killed'], misfortune: 'death' });
   if (deaths === 0 || !calm || !isEveryBuildGood(scenario)) return [];
   return results.flatMap((result, index): Violation[] => {
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];
-    // One of two conflicting deployments ends so without a death too.
+    // One of two conflicting deployments ends this way without a crash too.
     if (result.refusal?.code === 'target-conflict') return [];
-    // So does one that breaks a contract; `contracts.test.ts` sees that an allowed one is admitted.
+    // So does a deployment that breaks a contract. `contracts.test.ts` checks that an allowed one is admitted.
     if (result.refusal?.code === 'contract-breaking') return [];
     const why = `${result.outcome} (${result.refusal?.code})`;
     const detail = `deploy ${index} of ${deploys[index]?.target} ended ${why} for a death of Idunn`;
@@ -32,7 +32,7 @@ function notResumed({ world, results, deploys, scenario }: Judged): readonly Vio
   });
 }
 
-/** A launch that neither lease nor route ever named, beside another such one of the same build. */
+/** Finds two live launches of the same build that neither the lease nor the route ever named. */
 function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
   if (scenario.orders.length > 0) return [];
   const named = new Set<string>();
@@ -57,7 +57,7 @@ function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
           ([id, of]) => of === incarnation && !named.has(id) && !forgetting.forgotten.has(id),
         )?.[0];
         alive.set(activation, incarnation);
-        // Without lease and route nothing names anybody, and the same build again replaces itself.
+        // Without a lease or a route, no launch is ever named. And deploying the same build again replaces itself.
         const { stores = 0, routed = false } = scenario.shapes[target] ?? {};
         if (twin === undefined || (stores === 0 && !routed) || !isEveryBuildOnce(scenario, target)) return [];
         return [{ of: 'I6', atMs, detail: `${activation} was launched beside ${twin}, which nobody had ended` }];
@@ -68,7 +68,7 @@ function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
   });
 }
 
-/** What a deployment displaced has ended before it is told complete (F15). */
+/** The process that a deployment displaced must have exited before the deployment is reported complete (F15). */
 function completeTooEarly(world: World): readonly Violation[] {
   const standing = new Map<string, string>();
   const displaced = new Map<string, string>();

@@ -4,8 +4,8 @@ import type { Judged, Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
 
 /**
- * I12: a program that knows nothing of Idunn is let finish what it serves before it is asked to end. Nothing is owed
- * where an answer of the proxy was lost or false: then it may not have held anything.
+ * I12: a program that knows nothing of Idunn may finish its requests before it is asked to stop. This is not required
+ * if a proxy reply was lost or false, because the proxy may then have held nothing.
  */
 export const cut = ({ world, scenario }: Judged): readonly Violation[] =>
   mayLie(scenario) || mayMislead(scenario)

@@ -3,15 +3,15 @@ import type { Entry } from '../world/ledger.ts';
 import { mayLie } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** How long a verdict that does not come may hold up what waits for it. */
+/** How long a missing verdict may block what waits for it. */
 const PATIENCE_MS = 30_000;
 
 /**
- * I4: an observer that is back has judged all that is admitted and runs before anything begins to change the graph, or
- * was given the time for it. What it saw before it went says nothing; the observer's own target is judged by nobody.
+ * I4: after the observer returns, it must judge every admitted, running process before the graph changes, unless the
+ * wait has timed out. Its verdicts from before the outage do not count. The observer's own target is exempt.
  */
 export function disclosed({ world, scenario }: Judged): readonly Violation[] {
-  // What a driver tells falsely is believed, and records that are older than the world name others.
+  // Skip these scenarios: Idunn believes a lying driver, and restored records name other processes.
   if (mayLie(scenario) || scenario.rival !== undefined || scenario.restored !== undefined) return [];
   const seen = new Seen(scenario.observerTarget ?? null);
   return world.ledger.entries.flatMap((entry): Violation[] => {
@@ -29,7 +29,7 @@ class Seen {
   readonly #observerTarget: string | null;
   #backMs: number | null = null;
   readonly #alive = new Set<string>();
-  /** What ran when the observer came back, and was not judged since. */
+  /** The processes that were running when the observer came back, and have not been judged since. */
   readonly #unjudged = new Set<string>();
   readonly #targets = new Map<string, Pick<TargetRecord, 'admitted' | 'stranded' | 'takenBy' | 'restart'>>();
 
@@ -40,7 +40,7 @@ class Seen {
   /** A deployment begins to change the graph. */
   begins(entry: Entry): boolean {
     if (entry.kind !== 'told-phase' || entry.target === this.#observerTarget) return false;
-    // An arrival brings back what is down, and waits no more than a restart does.
+    // An arrival brings back a service that is down, so like a restart it does not wait.
     return entry.phase === 'expected-published' && entry.note?.startsWith('stamp ') !== true;
   }
 
@@ -48,7 +48,7 @@ class Seen {
     if (this.#backMs === null || atMs - this.#backMs >= PATIENCE_MS) return [];
     return [...this.#targets].flatMap(([target, { admitted, stranded, takenBy, restart }]) => {
       const activation = admitted?.document.activation;
-      // Beside whoever holds its lease it is not on duty.
+      // If another process holds its lease, the admitted one is not serving.
       if (activation === undefined || stranded !== null || takenBy !== null || restart !== null) return [];
       return target !== this.#observerTarget && this.#unjudged.has(activation) ? [activation] : [];
     });

@@ -4,7 +4,10 @@ import type { World } from '../world/world.ts';
 import { mayLie, mayOvertake } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** The target record that a durable write holds beside the intent to stop everything; `null` for any other entry. */
+/**
+ * The target record that a durable write stores together with an intent to stop everything. Returns `null` for any
+ * other entry.
+ */
 export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): TargetRecord | null {
   if (entry.kind !== 'durable') return null;
   const next = (kind: string): unknown => entry.mutations.find(({ key }) => key.kind === kind)?.next ?? null;
@@ -18,12 +21,12 @@ const STARTS: ReadonlySet<string> = new Set(['up', 'rollback']);
 /** A restore stops everything too, and the target comes back by itself. */
 export const RESTORES: ReadonlySet<string> = new Set(['restore']);
 
-/** Targets that were taken down and not deployed since, each with the place of that intent in the ledger. */
+/** Targets that were taken down and not deployed since, each with the ledger index of that intent. */
 function downSince({ ledger }: World): ReadonlyMap<string, number> {
   const since = new Map<string, number>();
   for (const [index, entry] of ledger.entries.entries()) {
     const stopped = stopIntent(entry);
-    // The `down` of a revoked build stands beside the queue, whose deployment goes on afterwards.
+    // The `down` of a revoked build bypasses the queue, and the queued deployment continues afterwards.
     const isFollowed = stopped !== null && stopped.restart !== null && stopped.queue.length > 0;
     if (stopped !== null && !isFollowed) since.set(stopped.target, index);
     if (entry.kind !== 'durable') continue;

@@ -2,15 +2,15 @@ import type { Judged, Violation } from './judged.ts';
 import { forgotten, isHeld } from './restored.ts';
 
 /**
- * Every transaction ends, and nothing is left running that no authority names (F16). Where the lease names somebody
- * whom records that were put back do not know, nobody is granted it or ended for it until an operator says so.
+ * Every transaction ends, and no process is left running that no authority names (F16). If the lease names a process
+ * that restored records do not know, no other is granted the lease or stopped for it until an operator decides.
  */
 export function endings(judged: Judged): readonly Violation[] {
   const { world, ended, results, deploys } = judged;
   const atMs = world.time.nowMs;
   const open = results.flatMap((result, index): Violation[] => {
     const deploy = deploys[index];
-    // What a person was called for may wait behind it as long as that person does.
+    // A deployment on a target that needs an operator may wait as long as the operator does.
     return result === null && !(deploy !== undefined && isHeld(judged, deploy.target))
       ? [{ of: 'ends', atMs, detail: `deploy ${index} of ${deploy?.target} (${deploy?.behaviour}) never ended` }]
       : [];
@@ -31,8 +31,8 @@ export function endings(judged: Judged): readonly Violation[] {
 }
 
 /**
- * Targets of which nobody came forward or back: the last one is launched again and again beside the one before it. An
- * engine that died over the telling of it leaves the next to say so, by the incident.
+ * Targets that could neither go forward nor roll back. The last build is relaunched again and again beside the previous
+ * one. If an engine died while reporting this, the next one reports it through the incident.
  */
 function stuckIn({ ledger }: Judged['world']): ReadonlySet<string> {
   const stuck = new Set<string>();

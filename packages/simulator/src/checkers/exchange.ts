@@ -1,6 +1,6 @@
 import type { Judged, Violation } from './judged.ts';
 
-/** I1: no process of a target lives or starts while a restore exchanges its stores, and every exchange ends. */
+/** I1: no process of a target is alive or starts while a restore swaps its stores, and every swap finishes. */
 export function exchangedAlone({ world, ended }: Judged): readonly Violation[] {
   const living = new Set<string>();
   const torn = new Set<string>();

@@ -3,36 +3,36 @@ import { isCalmBut, isEveryBuildGood, isEveryBuildOnce } from './calm.ts';
 import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** From the reading of a stop to the deed that it admitted, where nothing came between. */
+/** The time allowed between reading a freeze or hold and the action that it permitted, if nothing intervened. */
 const SLACK_MS = 400;
 
 /**
- * I8: while a freeze stands no deployment takes an irreversible step, the publication of its Expected and the fence of
- * an incumbent; while a hold stands nothing that was admitted is launched again. A step that was admitted just before
- * the stop may follow it, and after a crash the next engine goes on from an intent that was durable.
+ * I8: during a freeze, no deployment takes an irreversible step: publishing its Expected or fencing an incumbent.
+ * During a hold, no admitted release is relaunched. A step that was permitted just before may still follow, and after a
+ * crash the next engine continues from a durable intent.
  */
 export function freezes({ world, scenario }: Judged): readonly Violation[] {
   const found: Violation[] = [];
   const since = new Map<string, number>();
   const moving = new Set<string>();
   const announced = new Announced();
-  // What a crash or an outage of the observer put off is not held by a stop that came meanwhile.
+  // A step that a crash or an observer outage delayed is not blocked by a freeze or hold engaged meanwhile.
   let disturbedMs = Number.NEGATIVE_INFINITY;
   let crashedMs = Number.NEGATIVE_INFINITY;
   let admitted = new Map<string, string>();
   let serving = new Map<string, string>();
   let copied = { admitted, serving };
   const engagedFor = (stop: 'freeze' | 'hold', target: string, atMs: number, unlessMs = disturbedMs): boolean => {
-    // No stop holds a move.
+    // Neither a freeze nor a hold blocks a move.
     const fromMs = moving.has(target) ? undefined : since.get(`${stop} ${target}`);
     return fromMs !== undefined && atMs - fromMs > SLACK_MS && unlessMs < fromMs - SLACK_MS;
   };
   const violated = ({ atMs }: Entry, detail: string): void => void found.push({ of: 'I8', atMs, detail });
-  // The operator's own restarts, a deployment of the same build and one that returns launch what is admitted as well.
+  // An operator's restart, a redeployment of the same build and a rollback also launch an admitted release.
   const only =
     scenario.orders.length + (scenario.lives?.length ?? 0) === 0 &&
     Object.keys(scenario.shapes).every((one) => isEveryBuildOnce(scenario, one));
-  // Good builds that nothing but a stop holds up are never late.
+  // Good builds that only a freeze or hold delays never miss a deadline.
   const held = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;
   const unhurried = isCalmBut(scenario, held) && isEveryBuildGood(scenario);
   for (const entry of world.ledger.entries) {
@@ -56,7 +56,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
       case 'backed-up':
         copied = { admitted: new Map(admitted), serving: new Map(serving) };
         break;
-      // What was admitted since is nobody's knowledge any more.
+      // Admissions since the backup are forgotten.
       case 'restored':
         ({ admitted, serving } = copied);
         break;
@@ -79,7 +79,8 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
       }
       case 'asked': {
         const { target = '', incarnation } = world.processes.get(entry.activation)?.activation ?? {};
-        // A return asks a candidate that was never admitted; no freeze gates a restart of what was not seen to live.
+        // A rollback fences a candidate that was never admitted. A freeze does not gate the restart of a process that
+        // was not seen alive.
         if (
           only &&
           !announced.isBroughtBack(entry.activation) &&
@@ -100,7 +101,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
           process?.state === 'failed'
         )
           break;
-        // Once that is written down, the incumbent ends whatever is engaged afterwards.
+        // Once that decision is recorded, the incumbent is stopped even if a freeze is engaged later.
         const decidedMs = announced.displacesSinceMs(entry.activation) ?? entry.atMs;
         if (engagedFor('freeze', target, decidedMs, crashedMs))
           violated(entry, `${entry.activation} was ended under a freeze`);

@@ -3,8 +3,8 @@ import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
 /**
- * I1 and I7 of programs that compare no row: one runs only when it was let, while the lease names it, beside nobody
- * else of its target, and only after its build was seen to start on a copy.
+ * I1 and I7 for programs that compare no row. Such a program runs only after its gate was opened, while the lease names
+ * it, with no other process of its target, and after its build was seen to start on a copy.
  */
 export function gated(world: World): readonly Violation[] {
   return [...beside(world), ...unrehearsed(world)];
@@ -36,7 +36,8 @@ function unrehearsed(world: World): readonly Violation[] {
     if (process === undefined || process.gate === 'none') return [];
     const revision = world.projections.get(process.activation.incarnation)?.expected.revision ?? '';
     const plan = world.plans.get(revision);
-    // Withdrawn since: what it was can no longer be looked up, and another look was had when it was started.
+    // Its Expected was withdrawn since, so its plan can no longer be looked up. It was checked separately when it
+    // started.
     if (plan === undefined) return [];
     const { release } = sealedFor(plan);
     const seen = rehearsed.some((one) => one.release === release && one.atMs <= atMs);

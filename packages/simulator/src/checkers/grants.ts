@@ -5,8 +5,8 @@ import type { TargetShape } from '../world/sources.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /**
- * I11: whatever a repository asks for, its programs and its route are given what the binding of their target grants,
- * and nothing else: no other directory, port, secret, variable, program of the machine or listener.
+ * I11: whatever a repository asks for, its programs and its route get only what their target's binding grants: no other
+ * directory, port, secret, variable, machine program or listener.
  */
 export const grants = ({ world, shapes, scenario }: Judged): readonly Violation[] =>
   world.ledger.of('given').flatMap(({ atMs, target, launch, state, route }): Violation[] => {

@@ -7,10 +7,10 @@ import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
 
-/** How a deployment ends that never came past its fence. */
+/** The outcomes of a deployment that never got past its fence. */
 const BEFORE_FENCE: ReadonlySet<OutcomeName> = new Set(['aborted', 'cancelled', 'expired', 'rejected']);
 
-/** Whom lease and route name. */
+/** The activations that the lease and the route name. */
 interface Named {
   readonly row: string | null;
   readonly route: string | null;
@@ -18,16 +18,16 @@ interface Named {
 const NOBODY: Named = { row: null, route: null };
 
 /**
- * I7: before the fence the incumbent is untouched, and a candidate that fails leaves no trace on it. Nobody who serves
- * is ended but for a handover that was written down, or for its own word that it failed; and after a deployment that
- * ended before its fence, lease and route name whom they named when it began.
+ * I7: before the fence the incumbent is untouched, and a failed candidate leaves no trace on it. A serving process is
+ * stopped only for a recorded handover, or because it reported `failed`. After a deployment that ended before its
+ * fence, the lease and the route name the same activations as when it began.
  */
 export function incumbent({ world, scenario }: Judged): readonly Violation[] {
   const announced = new Announced();
   const served = new Served(world);
   const lost = forgottenDeeds(world);
-  // A driver that tells what is not so may have led it past its fence; another fleet takes what it is given, and
-  // records that were put back know less than the world.
+  // A lying driver may have led the deployment past its fence. Another fleet takes what it is given, and restored
+  // records are out of date.
   const isTrue = !mayLie(scenario) && scenario.rival === undefined && scenario.restored === undefined;
   return world.ledger.entries.flatMap((entry): Violation[] => {
     const violation = (detail: string): Violation[] => [{ of: 'I7', atMs: entry.atMs, detail }];
@@ -42,7 +42,7 @@ export function incumbent({ world, scenario }: Judged): readonly Violation[] {
         return violation(`${entry.transaction} left the route with ${route}, not ${before.route}`);
     }
     if (!serves || announced.displaces(entry.activation)) return [];
-    // By its own word, or by one that a driver told falsely.
+    // The process reported `failed` itself, or a driver may have lied about it.
     if (world.processes.get(entry.activation)?.state === 'failed' || mayLie(scenario)) return [];
     return violation(`${entry.activation} served and was ended, and no handover had been written down`);
   });
@@ -53,13 +53,16 @@ const named = ({ row, route }: Extract<Entry, { kind: 'told-ended' }>): Named =>
   route: route?.[0] ?? null,
 });
 
-/** Who serves each target by Idunn's word, whom lease and route name, and what deployments met when they began. */
+/**
+ * Tracks which process Idunn reports as serving each target, which ones the lease and the route name, and what each
+ * deployment found when it began.
+ */
 class Served {
   readonly #world: World;
   readonly #standing = new Map<string, string>();
   readonly #named = new Map<string, Named>();
   readonly #begun = new Map<string, Named & { readonly target: string; alone: boolean }>();
-  /** The transaction that each target was taken by. */
+  /** The transaction that has locked each target. */
   readonly #owner = new Map<string, string>();
 
   constructor(world: World) {
@@ -70,7 +73,9 @@ class Served {
     return this.#standing.get(this.#targetOf(activation)) === activation;
   }
 
-  /** What a deployment that ended before its fence had met, unless something else was done to the target since. */
+  /**
+   * What a deployment that ended before its fence found at its start, unless something else changed the target since.
+   */
   before({ transaction, outcome }: Extract<Entry, { kind: 'told-ended' }>): Named | null {
     const begun = this.#begun.get(transaction);
     return begun?.alone === true && BEFORE_FENCE.has(outcome) ? begun : null;
@@ -115,13 +120,13 @@ class Served {
   #of = (target: string): Named => this.#named.get(target) ?? NOBODY;
 
   #begins({ target, transaction, phase }: Extract<Entry, { kind: 'told-phase' }>): void {
-    // What drains is past everything that this is about.
+    // This check does not apply once a transaction is draining.
     if (phase === 'draining' || phase === 'complete') return;
     for (const [other, begun] of this.#begun) {
       if (other !== transaction && begun.target === target) begun.alone = false;
     }
     if (phase !== 'planned') return;
-    // What another had taken it for goes on meanwhile.
+    // Another transaction that has locked the target continues meanwhile.
     const alone = ['', transaction].includes(this.#owner.get(target) ?? '');
     this.#begun.set(transaction, { ...this.#of(target), target, alone });
   }
@@ -132,7 +137,7 @@ class Served {
     const serves = row ?? route?.[0];
     const isBack = entry.kind !== 'told-ended' || entry.outcome === 'rolled-back';
     if (isBack && serves !== undefined) this.#standing.set(target, serves);
-    // Neither forward nor back: what holds the lease is launched again and again, or ended for the next one.
+    // The target is stuck. The lease holder is relaunched again and again, or stopped for the next one.
     if (entry.kind === 'told-ended' && entry.outcome === 'operator-required') this.#standing.delete(target);
   }
 }

@@ -4,18 +4,18 @@ import type { World } from '../world/world.ts';
 import { RESTORES, stopIntent } from './down.ts';
 import type { Violation } from './judged.ts';
 
-/** What was written down before it was done. */
+/** The intents that were recorded before their effects. */
 export class Announced {
   readonly launches = new Set<string>();
-  /** Activations that continuity mints ahead. */
+  /** Activations that continuity creates in advance. */
   readonly spares = new Set<string>();
   readonly incarnations = new Set<string>();
   readonly #moves = new Set<string>();
   readonly #successors = new Set<string>();
   readonly #predecessors = new Map<string, number>();
-  /** Whether the last that was to take its place was a restart of continuity. */
+  /** Whether the last transaction to replace each activation was an automatic restart. */
   readonly #broughtBack = new Map<string, boolean>();
-  /** Targets of which a launch that nobody is to follow gives the lease back. */
+  /** Targets whose lease may be released with no successor. */
   readonly #emptied = new Set<string>();
 
   take(entry: Extract<Entry, { kind: 'durable' }>): void {
@@ -50,7 +50,7 @@ export class Announced {
     if (!('passage' in state) || state.passage === null) return;
     const { move, successor, predecessors } = state.passage;
     if (move !== null) this.#moves.add(`${target} ${move.to.epoch} ${move.to.activation}`);
-    // Between its stores a move is made by taking the lease from everybody first.
+    // A move across several stores first takes the lease from everybody.
     if (move !== null) this.#moves.add(`${target} ${move.to.epoch} null`);
     this.#successors.add(successor.launch.id);
     for (const { document } of predecessors) {
@@ -68,14 +68,13 @@ export class Announced {
   routes = (activation: string): boolean => this.#successors.has(activation);
   displaces = (activation: string): boolean => this.#predecessors.has(activation);
   isBroughtBack = (activation: string): boolean => this.#broughtBack.get(activation) === true;
-  /** When it was first written down that somebody is to take its place. */
+  /** When the intent to replace the activation was first recorded. */
   displacesSinceMs = (activation: string): number | undefined => this.#predecessors.get(activation);
 }
 
 /**
- * I6: intent is durable before an effect. Whatever is launched, published, fenced, granted or routed was written down
- * before, so that an engine that dies now is followed by one that knows of it. The disk is the world's own: what lay on
- * it at that moment.
+ * I6: intent is durable before an effect. Every launch, publication, fence, grant and route change was recorded first,
+ * so that the next engine knows of it if this one dies. The check uses what was on the simulated disk at that moment.
  */
 export function intents(world: World): readonly Violation[] {
   const announced = new Announced();

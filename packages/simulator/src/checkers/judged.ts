@@ -44,7 +44,7 @@ export interface Judged {
   readonly deploys: Scenario['deploys'];
   readonly shapes: Scenario['shapes'];
   readonly scenario: Scenario;
-  /** What its users are told to look at, in the end. */
+  /** The incidents that are open at the end. */
   readonly incidents: readonly { readonly subject: string; readonly code: string; readonly detail: string }[];
   readonly faults: readonly unknown[];
 }

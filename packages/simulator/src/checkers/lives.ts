@@ -7,13 +7,13 @@ import type { Judged, Violation } from './judged.ts';
 import { forgotten } from './restored.ts';
 
 /**
- * I13: once `revoke` has answered, the build has no process, and gets no launch, lease, route or request on any target
- * that the answer did not name. In the end it is gone from those too. No commit after the revocation admits it, and no
- * deployment that was asked for after a retirement does.
+ * I13: once `revoke` has returned, the build has no process, and gets no launch, lease, route or request on any target
+ * that the reply did not name. Eventually it is gone from those too. No commit after the revocation admits it, and
+ * neither does a deployment requested after a retirement.
  */
 export function lives({ world, scenario, ended }: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
   if (world.ledger.of('life').length === 0) return [];
-  // What a driver falsely calls gone or published, Idunn cannot know.
+  // Idunn cannot know if a driver falsely reports something as gone or published.
   const isTrue = !mayLie(scenario) && !mayOvertake(scenario);
   const builds = new Builds(world);
   const found = isTrue ? afterAnswer(world, builds, ended) : [];
@@ -22,7 +22,7 @@ export function lives({ world, scenario, ended }: Pick<Judged, 'world' | 'scenar
 
 type Found = Omit<Violation, 'of'>;
 
-/** Whose code each launch runs. */
+/** The build that each launch runs. */
 class Builds {
   readonly #world: World;
   readonly #byIncarnation = new Map<string, string>();
@@ -42,7 +42,7 @@ class Builds {
   targetOf = (activation: string): string => this.#world.activations.get(activation)?.target ?? '';
 }
 
-/** The launches that an entry gives something, or that show by it that they have something. */
+/** The launches to which an entry grants something, or which it shows to have been granted something. */
 function concerned(entry: Entry): readonly string[] {
   if (entry.kind === 'routed') return entry.activations;
   const isGrant = ['started', 'ran', 'granted', 'row', 'write', 'acked'].includes(entry.kind);
@@ -54,7 +54,7 @@ function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Fou
   /** Each revoked build, with the targets that are excused. */
   const revoked = new Map<string, readonly string[]>();
   const living = new Set<string>();
-  // Only an operator ends what records from a backup do not know.
+  // Only an operator stops processes that restored records do not know.
   const unknown = forgotten(world);
   const isBarred = (id: string): boolean =>
     builds.isOurs(id) && !unknown.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
@@ -100,7 +100,7 @@ function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
     for (const { key, next } of entry.kind === 'durable' ? entry.mutations : []) {
       if (key.kind === 'release') onDisk.set(key.id, (next as unknown as RecordOf<'release'>).state);
       const replica = key.kind === 'target' ? ((next as unknown as RecordOf<'target'> | null)?.admitted ?? null) : null;
-      // A return admits the same process under another epoch.
+      // A rollback admits the same process under another epoch.
       const admission = `${replica?.document.activation} ${replica?.epoch}`;
       if (replica === null || !builds.isOurs(replica.document.activation) || admitted.has(admission)) continue;
       admitted.add(admission);

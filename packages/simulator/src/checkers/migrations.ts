@@ -7,8 +7,8 @@ import type { Checked, Judged, Violation } from './judged.ts';
 type Finding = readonly [of: Checked, detail: string];
 
 /**
- * What holds around a migration. Nothing of the target lives, and its lease names nobody, while it runs (I1). A grant
- * is used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that
+ * The rules around a migration. While it runs, no process of the target is alive and its lease names nobody (I1). A
+ * grant is used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that
  * Idunn chose drops an acknowledged write (I12).
  */
 export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
@@ -25,7 +25,9 @@ export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
 class Content {
   readonly #world: World;
   readonly #target: string;
-  /** `null`: half migrated. `undefined`: that of the next build to be granted, as of an empty state. */
+  /**
+   * `null` means half migrated. `undefined` means the schema of the next build to be granted, as for an empty state.
+   */
   #schema: string | null | undefined;
   #acked = 0;
   #isRunning = false;
@@ -87,7 +89,7 @@ class Content {
     return this.#isRunning && beside !== undefined ? [['I1', `${beside} lives or may write during a migration`]] : [];
   }
 
-  /** A service that migrates by itself opens the schema before its own, and leaves its own. */
+  /** A service that migrates by itself opens the previous schema, and leaves the state in its own. */
   #granted(activation: string): readonly Finding[] {
     const { state, transition } = this.#planOf(activation) ?? {};
     if (this.#schema === undefined) this.#schema = state?.schema;
@@ -105,7 +107,10 @@ class Content {
   }
 }
 
-/** A migration has shut the admitted build out, and an open incident says so. Nothing is owed but that (I9). */
+/**
+ * Whether a migration has locked out the admitted build, and an open incident reports that. Nothing more is required
+ * then (I9).
+ */
 export const isShutOut = ({ shapes, incidents }: Judged, target: string): boolean =>
   shapes[target]?.migration !== undefined &&
   incidents.some(({ subject, code }) => subject === target && code === 'operator-required');

@@ -3,14 +3,14 @@ import type { Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
 
 /**
- * I5: an epoch is never granted twice, what is told admitted rests on a receipt for exactly its activation, not on one
- * of an earlier launch of the same incarnation, and an activation whose credential was removed gets no other.
+ * I5: an epoch is never granted twice. An admission rests on a receipt for exactly its activation, not for an earlier
+ * launch of the same incarnation. An activation whose credential was removed gets no new one.
  */
 export function noReplay(world: World): readonly Violation[] {
   return [...risingEpochs(world), ...ownReceipts(world), ...mintedOnce(world)];
 }
 
-/** Records that were put back know nothing of what was removed since they were copied. */
+/** Restored records know nothing of removals since their backup. */
 function mintedOnce(world: World): readonly Violation[] {
   const unrecorded = forgottenDeeds(world);
   const retired = new Set<string>();

@@ -1,6 +1,6 @@
 import type { Judged, Violation } from './judged.ts';
 
-/** I12: what was acknowledged was written exactly once, and while somebody may write nothing stays unanswered. */
+/** I12: every acknowledged write was made exactly once, and no request stays unanswered while a process may write. */
 export function nothingLost({ world, clients }: Judged): readonly Violation[] {
   const targetOf = (activation: string): string => world.processes.get(activation)?.activation.target ?? '';
   const written = new Map<string, number>();

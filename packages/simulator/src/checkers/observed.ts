@@ -1,7 +1,7 @@
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** I4: nothing is told admitted for which the observer never signed Ready. */
+/** I4: nothing is reported as admitted unless the observer signed Ready for it. */
 export function observedNotConfigured(world: World): readonly Violation[] {
   const signed = world.ledger.of('ready');
   return world.ledger

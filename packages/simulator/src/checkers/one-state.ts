@@ -2,8 +2,8 @@ import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
 /**
- * I1 of two fleets over one state root: the claim beside the state says whose it is. It never changes hands by itself,
- * and nobody but a launch of its owner's is ever named by a row.
+ * I1 for two fleets on one state root: the claim next to the state names its owner. It never changes owner by itself,
+ * and a row names only launches of the owner.
  */
 export function oneState(world: World): readonly Violation[] {
   const owners = new Map<string, string>();
@@ -20,7 +20,7 @@ export function oneState(world: World): readonly Violation[] {
     const root = entry.store.slice(0, entry.store.indexOf('/'));
     const fleet = world.fleets.get(entry.activation);
     const owner = owners.get(root);
-    // A driver may have lied about the claim that it wrote: nobody else has claimed it then.
+    // A driver may have lied about writing the claim. In that case no other fleet has claimed it.
     if (owner === undefined || fleet === owner) return [];
     return [{ of: 'I1', atMs: entry.atMs, detail: `${entry.store} of ${owner} names ${entry.activation} of ${fleet}` }];
   });

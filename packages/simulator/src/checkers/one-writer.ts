@@ -3,9 +3,9 @@ import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
 /**
- * I1: at no instant can two activations commit a write to a target's state. Each write is held against the rows as they
- * stood at that instant, and against every write before it. A program with a database of its own compares none of them:
- * it may write for as long as they name nobody else, whatever becomes of the epoch on the way back to it.
+ * I1: at no instant can two activations commit a write to a target's state. Each write is checked against the rows at
+ * that instant, and against every earlier write. A program with its own database compares no row. It may write as long
+ * as the rows name no other activation, even if a rollback to it changes the epoch.
  */
 export function oneWriter(world: World): readonly Violation[] {
   /** By target and place, the row of each store. */
@@ -47,5 +47,5 @@ export function oneWriter(world: World): readonly Violation[] {
   return found;
 }
 
-/** Where the rows of a target stand: in its stores, or in a file beside them. */
+/** Where a target's rows are stored: in its stores, or in a file next to them. */
 const placeOf = (target: string, inFile: boolean): string => (inFile ? `${target}/lease` : target);

@@ -4,13 +4,13 @@ import type { Judged, Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
 import { SILENCE_TOLD_MS } from './silence.ts';
 
-/** Charged attempts within an hour that page. */
+/** This many charged attempts within an hour page the operator. */
 const CHARGED_LIMIT = 6;
 const CHARGED_SPAN_MS = 3_600_000;
 
 /**
- * I9: many failures page; before an attempt that follows as many within an hour, somebody was told. What was admitted
- * and is down for longer than any deployment may take is an open incident.
+ * I9: repeated failures page the operator, before any attempt that follows the limit within an hour. An admitted
+ * release that is down for longer than any deployment may take has an open incident.
  */
 export const paged = (judged: Judged): readonly Violation[] =>
   Object.keys(judged.shapes).flatMap((target) => [...unpaged(judged, target), ...untold(judged, target)]);
@@ -18,11 +18,11 @@ export const paged = (judged: Judged): readonly Violation[] =>
 function unpaged({ world, scenario }: Judged, target: string): readonly Violation[] {
   const { deploys, orders, reboots, strikes = [] } = scenario;
   const own = deploys.filter((deploy) => deploy.target === target);
-  // The operator's restarts, and those that a reboot asks for, are charged to nobody.
+  // The operator's restarts, and those after a reboot, are not charged.
   if (own.length !== 1 || orders.length > 0 || reboots.length > 0 || strikes.length > 0) return [];
-  // Nor are the launches of an arrival, whose failure the region is told of.
+  // Nor are the launches of an arrival, whose failure is reported to the region.
   if (scenario.home?.target === target) return [];
-  // Those that went with the records are charged to nobody either.
+  // Attempts that were lost with the records are not charged either.
   const lost = forgottenDeeds(world);
   let admitted = false;
   let told = false;
@@ -41,11 +41,11 @@ function unpaged({ world, scenario }: Judged, target: string): readonly Violatio
   });
 }
 
-/** Longer than a deployment is between its fence and its deadline, and than an incident takes to open. */
+/** Longer than the time from a deployment's fence to its deadline, and than an incident takes to open. */
 const UNTOLD_MS = 12_000;
 
 function untold({ world, scenario }: Judged, target: string): readonly Violation[] {
-  // While the whole machine sleeps nobody tells anything.
+  // Nothing can be reported while the whole machine is suspended.
   const oddFaults = [...(scenario.oddities ?? []), ...(scenario.strikes ?? [])].map(({ fault }) => fault);
   if (oddFaults.includes('machine-suspended')) return [];
   const open = new Set<string>();
@@ -53,7 +53,7 @@ function untold({ world, scenario }: Judged, target: string): readonly Violation
   let living = 0;
   let admitted = false;
   let downSinceMs: number | null = null;
-  // Of a machine that is cut off only the silence can be told, and that takes longer.
+  // For a machine that is cut off, only its silence can be reported, and that takes longer.
   let isCutOff = false;
   return world.ledger.entries.flatMap((entry): Violation[] => {
     const untoldMs = downSinceMs === null ? 0 : entry.atMs - downSinceMs;

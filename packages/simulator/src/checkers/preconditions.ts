@@ -11,8 +11,8 @@ interface Counted {
 }
 
 /**
- * I12: a command with preconditions is accepted only by a write that finds both, and it is told `state-changed` only if
- * one of them fails and it never ran. What was asked is taken from the requester, not from the operation's record.
+ * I12: a command with preconditions is accepted only by a write for which both hold. It gets `state-changed` only if
+ * one fails and it never ran. The preconditions are taken from the requester, not from the operation's record.
  */
 export function preconditions({ ledger }: World): readonly Violation[] {
   const asked = new Map(ledger.of('answered').map(({ command }) => [command.operationId, command.expect]));

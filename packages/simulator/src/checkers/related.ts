@@ -34,7 +34,7 @@ export function related({ world, shapes }: Judged): readonly Violation[] {
       if (conflicts(target, other) || conflicts(other, target)) say(`${target} runs beside ${other}`);
     }
     living.add(entry.activation);
-    // What was admitted is brought back without its providers (I9).
+    // An admitted release is restarted without waiting for its providers (I9).
     if (admitted.has(world.activations.get(entry.activation)?.incarnation ?? '')) continue;
     const unmet = providersOf(shapes[target]).filter(({ provider }) => !isReady(provider));
     for (const { kind, provider } of unmet) if (kind === 'bootstrap') say(`${target} started before ${provider}`);

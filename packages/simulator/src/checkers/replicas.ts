@@ -2,7 +2,7 @@ import { commitOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** What was promised from one entry of the ledger on: while a command is at work, and once it has ended. */
+/** What is guaranteed from one ledger entry on: while a command is in progress, and once it has ended. */
 export interface Promised {
   readonly from: number;
   readonly atLeast: number;
@@ -31,7 +31,7 @@ export function keptServing(world: World, { from, atLeast }: Promised): readonly
   return found;
 }
 
-/** Exactly the promised replicas run, and the route leads to each and to nobody else. */
+/** Checks that exactly the promised replicas run, and that the route leads to each of them and to no other. */
 export function converged(world: World, target: string, { refs }: Promised): readonly Violation[] {
   const living = [...world.processes.values()].filter(({ alive }) => alive);
   const routed = (world.route(target)?.members ?? []).map(({ activation }) => activation);

@@ -3,7 +3,7 @@ import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** What happened between the copy and its putting back: whatever Idunn knew of it went with the records. */
+/** The entries between the backup and its restore. Idunn's knowledge of them was lost with the records. */
 export function forgottenDeeds(world: World): ReadonlySet<Entry> {
   const entries = world.ledger.entries;
   const back = entries.findIndex(({ kind }) => kind === 'restored');
@@ -12,8 +12,8 @@ export function forgottenDeeds(world: World): ReadonlySet<Entry> {
 }
 
 /**
- * Launches whose records went with those that were put back: Idunn cannot know of them, unless it comes to the same one
- * again, as to a spare that the older records keep.
+ * Launches whose records were lost in a restore. Idunn cannot know of them, unless it issues the same one again, such
+ * as a spare that the older records still hold.
  */
 export function forgotten(world: World): ReadonlySet<string> {
   const forgetting = new Forgetting(world);
@@ -21,7 +21,7 @@ export function forgotten(world: World): ReadonlySet<string> {
   return forgetting.forgotten;
 }
 
-/** The same while the ledger is gone through: what is come to again was forgotten until then. */
+/** Like `forgotten`, but updated while walking the ledger. A launch counts as forgotten until it is issued again. */
 export class Forgetting {
   readonly forgotten: Set<string>;
   #isBack = false;
@@ -44,9 +44,9 @@ const issuedIn = (entries: readonly Entry[]): Set<string> =>
   );
 
 /**
- * I1 of records that are older than the world: nobody whom they do not know loses the lease while it lives, nor is
- * ended while it holds it. To write a launch down that runs already is not to know what it was granted; what had been
- * granted nothing is theirs.
+ * I1 with restored records: a live process that they do not know never loses the lease, and is not stopped while it
+ * holds it. Recording a launch that already runs does not reveal what it was granted. A launch that was granted nothing
+ * counts as known.
  */
 export function restored(world: World): readonly Violation[] {
   const deeds = [...forgottenDeeds(world)];
@@ -62,7 +62,7 @@ export function restored(world: World): readonly Violation[] {
         isBack = true;
         return [];
       case 'durable': {
-        // An operator who takes a target down asks for the end of all that runs, recorded or not.
+        // An operator who takes a target down asks to stop all its processes, recorded or not.
         const stopped = isBack ? stopIntent(entry)?.target : undefined;
         if (stopped === undefined) return [];
         for (const id of alive) if (world.activations.get(id)?.target === stopped) unknown.delete(id);
@@ -90,13 +90,13 @@ export function restored(world: World): readonly Violation[] {
   });
 }
 
-/** What Idunn says where its records are older than the world: somebody whom it does not know stands there. */
+/** The incidents that Idunn opens when restored records do not know the process that is there. */
 const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-foreign', 'unrecorded-process']);
 
-/** Records that are older than the world hold a target, and its user is told so, instead of running two (I1). */
+/** Whether restored records block a target and an incident reports that, instead of running two writers (I1). */
 export const isHeld = ({ scenario, incidents }: Judged, target: string): boolean =>
   scenario.restored !== undefined &&
   incidents.some(({ subject, code, detail }) => subject === target && HOLDS.has(code) && !ONLY_SAID.test(detail));
 
-/** A process that holds nothing up excuses nothing. */
+/** An incident about a process that blocks nothing is no excuse. */
 const ONLY_SAID = /^No record names /;

@@ -1,12 +1,12 @@
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** An effect that was under way when the disk went may still land. */
+/** An effect that was in progress when the disk disappeared may still land. */
 const UNDER_WAY_MS = 3;
 
 /**
- * I15: while a target's own state is away, nothing of the target is started, let through its gate or claimed. That ends
- * when the state is back, a backup is restored, or somebody asks for a new state.
+ * I15: while a target's own state is missing, nothing of the target is started, let through its gate or claimed. That
+ * lasts until the state is back, a backup is restored, or an operator asks for a new state.
  */
 export function sameState(world: World): readonly Violation[] {
   const awaySince = new Map<string, number>();

@@ -1,7 +1,7 @@
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** I2: nothing that is not what was sealed is ever granted the lease or the route. */
+/** I2: only a program that matches its sealed release ever gets the lease or the route. */
 export function sealed(world: World): readonly Violation[] {
   const strangers = new Set(
     world.ledger
@@ -27,9 +27,12 @@ export function sealed(world: World): readonly Violation[] {
   });
 }
 
-/** Between the last look at the gate and the move of the row nobody can see it pass by itself. */
+/**
+ * Between the last check of the gate and the move of the row, Idunn cannot notice a program that passes the gate by
+ * itself.
+ */
 const UNSEEN_MS = 5;
 
-/** Once the row names it, what it does harms nobody: every other one was seen gone before. */
+/** Once the row names the program, it can do no harm, because every other one was seen to exit first. */
 const isNamed = (world: World, ran: { readonly activation: string; readonly atMs: number }): boolean =>
   world.ledger.of('row').some(({ activation, atMs }) => activation === ran.activation && atMs - ran.atMs <= UNSEEN_MS);

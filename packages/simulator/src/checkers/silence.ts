@@ -7,8 +7,8 @@ const QUIET_MS = 60_000;
 export const SILENCE_TOLD_MS = 75_000;
 
 /**
- * I10: silence is not death. Where nothing befalls a target on another machine but cuts, kills and reboots, every good
- * build is admitted, and each restart and each further launch follows a death. It reads the deeds `link`.
+ * I10: silence is not death. If a target on another machine suffers only link cuts, kills and reboots, every good build
+ * is admitted, and every restart and extra launch follows a death. It reads the ledger's `link` entries.
  */
 export function silence(judged: Judged): readonly Violation[] {
   const { world, scenario, shapes, deploys, results } = judged;

@@ -16,7 +16,7 @@ interface Course {
   readonly target: string;
   readonly rules: RolloutPolicy;
   readonly orders: readonly Ordered[];
-  /** Where its end stands in the ledger. */
+  /** The ledger index of the rollout's end. */
   readonly endAt: number;
   /** An operator revokes a build of the target with `--replace`, which promotes a candidate at once. */
   readonly isHurried: boolean;
@@ -30,9 +30,9 @@ interface Rise {
 }
 
 /**
- * I14: a share rises, and a candidate is promoted, only after a full, drained window in which the rules held, or by an
- * operator's word. The window that promotes is of that very process. No share is given before Ready, takes the writes
- * of a single writer, or outlasts its deployment.
+ * I14: a share rises, and a candidate is promoted, only after a full, drained window in which the rules held, or on an
+ * operator's command. The window that promotes must be of that same process. No share is given before Ready, takes a
+ * single writer's writes, or outlasts its deployment.
  */
 export function stages({
   world,
@@ -49,7 +49,7 @@ export function stages({
     const ends = (entry: Entry) =>
       (entry.kind === 'told-admitted' || entry.kind === 'told-ended') && entry.transaction === id;
     const endAt = world.ledger.entries.findLastIndex(ends);
-    // Records that are put back may know nothing of it: then nobody ends it, and its share lapses.
+    // Restored records may not know the rollout. Then nothing ends it, and its share expires.
     const lostAt = world.ledger.entries.findIndex(
       ({ kind }, at) => kind === 'restored' && at >= (orders.at(-1)?.ledgerAt ?? 0),
     );
@@ -150,7 +150,7 @@ function diedInHandover({ world, id }: Course, activation: string | undefined): 
   return after.some((entry) => entry.kind === 'ended' && entry.activation === activation && !entry.asked);
 }
 
-/** The judge's own tests cover the fine points; this sees whether it was given the truth. */
+/** A rough check that the rollout's judge was given true counts. The judge's own tests cover the details. */
 function brokenRule(
   { success, p95Ratio }: NonNullable<RolloutPolicy['pass']>,
   own: readonly SharedRequest[],
@@ -168,7 +168,7 @@ function medianMs(side: readonly SharedRequest[]): number {
   return times.toSorted((a, b) => a - b)[times.length >> 1] ?? 0;
 }
 
-/** The steps that operators have asked for, and were not refused. */
+/** How many advances operators have requested that were not refused. */
 function advancesBefore({ world, id, target, isHurried }: Course, untilMs: number): number {
   const fromMs = world.ledger.of('told-phase').find(({ transaction }) => transaction === id)?.atMs ?? 0;
   const asked = world.traffic.advances.filter((one) => {

@@ -3,8 +3,8 @@ import { mayLie, mayOvertake } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /**
- * I3: what is told to be admitted is named by lease and route, each in the world itself, and both name one process. A
- * route leads to nobody before the lease names it.
+ * I3: an incarnation reported as admitted is named by both the real lease and the real route, and both name the same
+ * process. A route never leads to a process before the lease names it.
  */
 export const twoAuthorities = (judged: Judged): readonly Violation[] => [
   ...named(judged.world),
@@ -28,8 +28,8 @@ const named = (world: World): readonly Violation[] =>
   );
 
 /**
- * Where a driver lies, a move of the lease may be believed that was not made. What is carried out late may land when
- * the lease has gone on already: then it had named whom the route leads to.
+ * If a driver lies, Idunn may believe in a lease move that never happened. A late route change may land after the lease
+ * has moved on, and then it is enough that the lease named that process earlier.
  */
 function routedFirst({ world, scenario }: Judged): readonly Violation[] {
   if (mayLie(scenario) || scenario.rival !== undefined) return [];

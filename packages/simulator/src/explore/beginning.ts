@@ -27,7 +27,7 @@ export async function beginning(small: Small): Promise<Sealed> {
   return seal({ ...begun, budget: small.budget });
 }
 
-/** Nothing goes wrong, and whatever can happen does, until nothing more happens. */
+/** Runs without faults until nothing more can happen. */
 async function calm(moves: Moves, from: State): Promise<State> {
   let at = seal(from);
   for (let steps = 0; steps < STEPS_LIMIT; steps += 1) {

@@ -17,7 +17,9 @@ import { named, type SmallWorld, writes } from './world.ts';
 
 const violation = (of: Checked, detail: string): Violation => ({ of, atMs: 0, detail });
 
-/** What a step breaks: the checkers of runs look at it as at a run, and what only a step shows is held beside them. */
+/**
+ * The violations of one step. The checkers for whole runs treat it as a short run, and some checks apply only to steps.
+ */
 export function broken(small: Small, from: State, move: Transition): readonly Violation[] {
   const { deeds, told, faults } = move;
   const found: Violation[] = faults.map((fault) => violation('fault', String(fault)));
@@ -53,7 +55,10 @@ function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
   }
 }
 
-/** I8: the reading of a freeze and the intent that it admits are one step here: none follows while it is engaged. */
+/**
+ * I8: here, reading a freeze and recording the intent are one step, so no such intent may follow while the freeze is
+ * engaged.
+ */
 function frozen(from: State, { told, to }: Transition): readonly Violation[] {
   if (!from.world.frozen) return [];
   return told.flatMap((event) => {
@@ -65,7 +70,9 @@ function frozen(from: State, { told, to }: Transition): readonly Violation[] {
 
 const IRREVERSIBLE: ReadonlySet<string> = new Set(['expected-published', 'incumbent-fenced']);
 
-/** One step as a run: what stood before it, what it did, and a write of everyone who can write after it. */
+/**
+ * Presents one step as a run: the prior state, the step's actions, and then a write by every program that can write.
+ */
 function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transition): Judged {
   const { world } = to;
   const past: Deed[] = [
@@ -131,8 +138,8 @@ function readyDeed(
 }
 
 /**
- * Nothing is left to be done: no transaction is open, what is admitted lives and is what lease and route name, and
- * nothing else runs.
+ * Whether nothing is left to do: no transaction is open, the admitted process is alive and named by the lease and the
+ * route, and nothing else runs.
  */
 export function settled(small: Small, { memory, hands, records, world }: State): boolean {
   if (memory === null || memory.due || hands.notices.length > 0 || memory.vigil.running.length > 0) return false;

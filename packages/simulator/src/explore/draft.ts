@@ -5,23 +5,23 @@ import type { Deed } from '../world/ledger.ts';
 import type { Records } from './records.ts';
 import type { SmallProgram, SmallWorld } from './world.ts';
 
-/** What an engine process holds open in the world; its death closes it. */
+/** What an engine process holds open in the world. Its death closes all of it. */
 export interface Hands {
   readonly channels: readonly string[];
   readonly watched: readonly string[];
-  /** Deaths that it will be told of. */
+  /** Process deaths that the engine has yet to be notified of. */
   readonly notices: readonly string[];
 }
 
 export const EMPTY_HANDS: Hands = { channels: [], watched: [], notices: [] };
 
 /**
- * What becomes of the effects that an engine asks for. `asked`: nothing yet, it is under way; `lost`: done, and the
- * answer does not come back; `failed`: not done, and the driver says so.
+ * What happens to the effects that an engine requests. `asked`: still in progress. `lost`: done, but the reply is lost.
+ * `failed`: not done, and the driver reports that.
  */
 export type EffectFate = 'asked' | 'done' | 'lost' | 'failed';
 
-/** A state on its way to the next one: what the ports of one step look at and change. */
+/** A state during a step: what that step's ports read and change. */
 export class Draft {
   world: SmallWorld;
   records: Records;
@@ -39,7 +39,7 @@ export class Draft {
     this.fate = fate;
   }
 
-  /** An effect of the engine: it is under way, or this is the step in which it happens. */
+  /** An effect of the engine. It either stays in progress or happens in this step. */
   async effect<T>(name: string, work: () => T): Promise<T> {
     if (this.fate === 'asked') return silence();
     if (this.fate === 'failed') throw new LostAnswer(name);
@@ -58,7 +58,7 @@ export class Draft {
     this.change({ programs: { ...this.world.programs, [id]: { ...program, ...change } } });
   }
 
-  /** The observer says how it sees an incarnation now, and signs Ready where it does. */
+  /** Records the observer's current view of an incarnation, including any new Ready. */
   observes(key: IncarnationKey, word: Correlation | null): void {
     const { [key]: _, ...words } = this.world.words;
     if (word === null) return this.change({ words });
@@ -71,7 +71,7 @@ export class Draft {
     this.change({ words: { ...words, [key]: word } });
   }
 
-  /** A program ends; the engine hears of it later, if it watches it or is connected. */
+  /** A program exits. The engine is notified later, if it watches the program or is connected to it. */
   end(id: string, isAsked: boolean): void {
     const { hands } = this;
     this.program(id, { alive: false, relinquished: null });

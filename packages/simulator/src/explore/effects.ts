@@ -1,22 +1,22 @@
 import type { Memory } from '@idunn/authority';
 import type { State } from './state.ts';
 
-/** An effect that a run, or continuity, has under way. */
+/** An effect that a run, or continuity, has in progress. */
 export interface UnderWay {
   readonly run: string | null;
   readonly key: string;
 }
-/** Effects that nothing else looks at or changes: they come before all others, and nothing is lost by it. */
+/** Effects that are independent of everything else. They run first, which loses no behaviour. */
 const ALONE =
   /^(?:plan|materialize|seal|rehearse|mint|(?:stage|hold|release)-route|retire|autopsy|publish-expected)(?: |$)/;
 
-/** Effects on a program that nobody else has to do with yet: only what it does itself comes between. */
+/** Effects on a program that nothing else involves yet. Only the program's own moves are interleaved with them. */
 const OWN = /^(?:start|publish-activation|observe-process|demote|withdraw-expected|open-requests) /;
 
 export const isAlone = ({ key }: UnderWay): boolean => ALONE.test(key);
 export const isOwn = ({ key }: UnderWay): boolean => OWN.test(key);
 
-/** What may be answered now. A lease connection is waited for while the program starts. */
+/** The effects that may complete now. Opening a channel waits while the program starts. */
 export function underWay({ world }: State, { lanes: runs, vigil: restarts }: Memory): readonly UnderWay[] {
   const all = [
     ...Object.entries(runs).flatMap(([run, { running }]) => running.map(([key]) => ({ run, key }))),

@@ -5,7 +5,7 @@ import type { Small } from './kinds.ts';
 import { Moves, type Transition } from './moves.ts';
 import { type Sealed, type State, seal } from './state.ts';
 
-/** What was found wrong, and how it came about. */
+/** A violation, and the steps that led to it. */
 export interface Finding extends Violation {
   readonly course: readonly string[];
 }
@@ -14,27 +14,27 @@ export interface Exploration {
   readonly name: string;
   readonly states: number;
   readonly transitions: number;
-  /** Steps on the shortest way to the state that is farthest away. */
+  /** The length of the shortest path to the farthest state. */
   readonly depth: number;
   readonly settled: number;
   readonly phases: readonly string[];
   readonly outcomes: readonly string[];
-  /** Whether no state was left when it ended. */
+  /** Whether every state was explored. */
   readonly whole: boolean;
   readonly findings: readonly Finding[];
 }
 
 export interface Bounds {
-  /** States after which it gives up. */
+  /** The exploration gives up after this many states. */
   readonly states?: number;
-  /** How often, among states that were met again, one is gone on from once more, to see that it goes on alike. */
+  /** Re-expands one in this many revisited states, to check that it has the same successors. */
   readonly verifyEvery?: number;
 }
 
-/** Findings after which there is no more to learn. */
+/** The exploration stops after this many findings. */
 const FINDINGS_LIMIT = 5;
 
-/** Every state of a small world, breadth first, until none is left; then whether each of them can still settle. */
+/** Explores every state of a small world, breadth first. Then checks that each of them can still settle. */
 export async function explore(
   small: Small,
   { states = 5_000_000, verifyEvery = 0 }: Bounds = {},
@@ -44,7 +44,7 @@ export async function explore(
   return graph.told();
 }
 
-/** A state that is stored, and how it was come to. */
+/** A stored state, and how it was reached. */
 interface Node {
   readonly from: number;
   readonly by: string;
@@ -108,7 +108,7 @@ class Graph {
     }
   }
 
-  /** Whether a state that was met again goes on as it did the first time. */
+  /** Checks that a revisited state has the same successors as the first time. */
   async #verify(known: number, again: Sealed): Promise<void> {
     const first = new Set(this.#nodes[known]?.calm);
     const then = (await this.#stepsFrom(again, known)).filter(({ isFault }) => !isFault);
@@ -118,8 +118,8 @@ class Graph {
   }
 
   /**
-   * Every way to the states that follow. What the engine has not decided about yet is gone through on the way: with
-   * its decision, and whatever may come between.
+   * Every path to the next stored states. States in which an engine decision is pending are passed through, with that
+   * decision and anything that may come before it.
    */
   async #stepsFrom(sealed: Sealed, at: number): Promise<readonly { to: Sealed; by: string; isFault: boolean }[]> {
     const found = [];
@@ -135,7 +135,7 @@ class Graph {
           found.push({ ...step, to: step.sealed });
           continue;
         }
-        // A way on which nothing goes wrong counts for more than one on which something does.
+        // A path without a fault takes priority over a path with one.
         if (between.get(print) === false || between.get(print) === step.isFault) continue;
         between.set(print, step.isFault);
         open.push(step);
@@ -162,7 +162,7 @@ class Graph {
     return number;
   }
 
-  /** Once nothing goes wrong any more, from every state there is a way to one in which nothing is left to be done. */
+  /** Checks that, once faults stop, every state can reach a settled one. */
   #liveness(): void {
     const before: number[][] = this.#nodes.map(() => []);
     this.#nodes.forEach(({ calm }, at) => calm.forEach((to) => before[to]?.push(at)));

@@ -13,20 +13,22 @@ export interface CompiledRefs {
   readonly plans: ReadonlyMap<string, Plan>;
 }
 
-/** One small world to explore: a target, who serves, who is to come, and what may go wrong. */
+/** One small world to explore: a target, its incumbent, its candidate, and what may go wrong. */
 export interface Small {
   readonly name: string;
   readonly shape: TargetShape;
-  /** How the build behaves that serves; `null` for a first deployment. */
+  /** How the serving build behaves. `null` for a first deployment. */
   readonly incumbent: Behaviour | null;
-  /** How the build behaves that is deployed; `null` where nothing is asked for. */
+  /** How the deployed build behaves. `null` if nothing is deployed. */
   readonly candidate: Behaviour | null;
   /** The candidate fails half of the requests of its share. */
   readonly answersBadly?: boolean;
   readonly budget: FaultBudget;
-  /** Whose programs may die: with an incumbent that does, its restart goes on beside the deployment. */
+  /** Which programs may die. If the incumbent dies, its restart runs alongside the deployment. */
   readonly mortal: 'anyone' | 'candidate';
-  /** Programs, observer and effects go on between two writes of the engine too; otherwise only what goes wrong does. */
+  /**
+   * Whether programs, the observer and effects also advance between two writes of the engine. Otherwise only faults do.
+   */
   readonly fine: boolean;
   readonly decide?: typeof decide | undefined;
   readonly decideContinuity?: typeof decideContinuity | undefined;
@@ -43,7 +45,7 @@ export const sourcesOf = (small: Small): CompiledRefs => ({
 
 export const CALM: FaultBudget = { crash: 0, death: 0, freeze: 0, late: 0, miss: 0 };
 
-/** Every kind of target that takes over from another in a way of its own. */
+/** Every kind of target that has its own form of handover. */
 export const SHAPES = {
   'stateful, routed': { stores: 1, routed: true },
   'behind a gate': { stores: 1, routed: true, attended: true },
@@ -78,7 +80,7 @@ export const rollout = (of: 'clients' | 'reads', wrong: Partial<FaultBudget>, mo
   shape: { ...SHAPES['stateless, routed'], ...(of === 'reads' && READS), rollout: TWO_STAGES },
 });
 
-/** Nothing is asked for, and what serves may die. */
+/** Nothing is deployed, and the serving program may die. */
 export const restart = (shape: keyof typeof SHAPES, wrong: Partial<FaultBudget>): Small => ({
   ...deployment(shape, wrong, { candidate: null }),
   name: `${shape}, served: ${toldOf(wrong)}`,

@@ -2,8 +2,8 @@ import type { Memory } from '@idunn/authority';
 import { type Records, recordOf } from './records.ts';
 
 /**
- * Before a handover what is read is read each time: of the moment in which it may be used again nothing is made. What
- * was waited for before something was begun is over.
+ * Before a handover, drops cached readings so that each is read again. Also clears waits that ended when an effect
+ * began.
  */
 export const readAnew = (memory: Memory, records: Records): Memory => ({
   ...memory,
@@ -18,7 +18,7 @@ export const readAnew = (memory: Memory, records: Records): Memory => ({
   ),
 });
 
-/** Decisions go on while these are under way. */
+/** Decisions continue while these effects are in progress. */
 const LONG = /^(?:plan|materialize|seal|rehearse|open-channel)(?: |$)/;
 
 const HANDOVER: ReadonlySet<string> = new Set([

@@ -17,17 +17,17 @@ import { correlationOf, type SmallProgram } from './world.ts';
 /** One thing that may happen in a state, and what comes of it. */
 export interface Transition {
   readonly name: string;
-  /** Something that goes wrong: it is paid for from the budget. */
+  /** Whether this is a fault, which is charged to the budget. */
   readonly isFault: boolean;
   readonly to: State;
-  /** What it touches: a move of other things comes as well before it as after it. */
+  /** What the move touches. It commutes with moves that touch other things. */
   readonly about: readonly string[];
   readonly deeds: readonly Deed[];
   readonly told: readonly EngineEvent[];
   readonly faults: readonly unknown[];
 }
 
-/** A step takes an instant, so that of two answers one is older. */
+/** Each step takes an instant, so that any two answers are ordered in time. */
 const INSTANT_MS = 1 / 1_024;
 
 const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET] } as const;
@@ -49,8 +49,8 @@ export class Moves {
   }
 
   /**
-   * Of moves that touch nothing in common one order stands for all. So what nobody else has to do with comes first, and
-   * between what happened and the decision about it comes only what touches the same.
+   * Partial-order reduction: for moves that touch nothing in common, one order represents all. So independent effects
+   * run first, and only related moves come between an event and the decision about it.
    */
   async of(from: Sealed): Promise<readonly Transition[]> {
     const { state } = from;
@@ -79,7 +79,7 @@ export class Moves {
     return moves;
   }
 
-  /** A command is taken in. */
+  /** Submits a command. */
   async submit(from: Sealed, ref: string): Promise<State> {
     const { draft, setting } = this.#stepping(from, 'asked');
     const asked = { kind: 'up', target: TARGET, ref, operationId: `op ${ref}`, actor: 'ada', tenant: 'local' } as const;
@@ -138,7 +138,7 @@ export class Moves {
     return ended(`hears that ${id} died`, from.state, draft, [id], await Stepper.tellDeath(setting, memory, id));
   }
 
-  /** Retries and further looks come due, or the next restart. */
+  /** Advances time until retries and polls are due, or until the next restart. */
   async #time(from: Sealed): Promise<readonly Transition[]> {
     const { state } = from;
     const moves: Transition[] = [];

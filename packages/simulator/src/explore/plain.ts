@@ -1,21 +1,18 @@
-/**
- * Text of a value in which equal ones are equal: names in order, moments as distances from now, and nothing that only
- * people read.
- */
+/** A canonical text for a value: keys sorted, times relative to now, and nothing that only people read. */
 export function plain(value: unknown, nowMs: number): string {
   return told(value, nowMs).text;
 }
 
 interface Told {
   readonly text: string;
-  /** It holds no moment: the same at any time. */
+  /** Whether the value contains no time, so that its text is always the same. */
   readonly timeless: boolean;
 }
 
-/** Values are replaced, never changed. */
+/** Safe to cache, because values are replaced and never mutated. */
 const known = new WeakMap<object, Told>();
 
-/** For people, for the record of when, or a constant of the activation that is named beside it. */
+/** Fields that are only for people, only record a time, or are constant for the activation named next to them. */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   'admittedAt',
   'runningSince',
@@ -54,7 +51,7 @@ function listed(value: readonly unknown[], nowMs: number): Told {
 
 function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
   if ('monotonicMs' in value) return { text: `@${distance(value['monotonicMs'] as number, nowMs)}`, timeless: false };
-  // The clock of a window: a moment fills it, and instants do not.
+  // A rollout window's clock: a moment fills the window, but instants do not.
   if ('elapsedMs' in value) {
     const { atMs: _, begunMs: _begun, elapsedMs, ...clock } = value;
     return named({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);
@@ -73,7 +70,7 @@ function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
   return { text: `${text}}`, timeless };
 }
 
-/** By identifier: which number each got must not matter, so they stand in the order of what is said of them. */
+/** For a map keyed by identifier. The identifiers' numbers must not matter, so entries are sorted by content. */
 function byContent(value: Readonly<Record<string, unknown>>, keys: readonly string[], nowMs: number): Told {
   const parts = keys.map((name) => {
     const { text, timeless } = told(value[name], nowMs);
@@ -85,12 +82,12 @@ function byContent(value: Readonly<Record<string, unknown>>, keys: readonly stri
 export const IDS = /\b(?:act|tx|req|nonce)-\d+/g;
 const isNamed = (key: string): boolean => key.search(IDS) >= 0;
 
-/** In the order that they have without their identifiers. */
+/** Sorts texts as if they had no identifiers. */
 export const nameless = (texts: readonly string[]): readonly string[] =>
   texts
     .map((text) => ({ text, bare: text.replace(IDS, '') }))
     .sort((a, b) => (a.bare < b.bare ? -1 : a.bare > b.bare ? 1 : 0))
     .map(({ text }) => text);
 
-/** Whole milliseconds from now; steps of one instant are nearer than that. */
+/** Whole milliseconds from now. The instants between steps round to zero. */
 export const distance = (atMs: number, nowMs: number): number => Math.round(atMs - nowMs);

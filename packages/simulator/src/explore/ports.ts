@@ -19,12 +19,12 @@ import { BOOT, correlationOf, presenceOf, type SmallProgram, type SmallWorld } f
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
 
-/** The ports of one step over a draft. `unused` names an identifier that nothing of the state carries. */
+/** The ports for one step on a draft. `unused` returns an identifier that the state does not contain. */
 export function smallPorts(draft: Draft, sources: CompiledRefs, unused: (prefix: string) => string): EnginePorts {
   const observer = smallObserver(draft);
   return {
     clock: { wallMs: () => draft.nowMs, monotonicMs: () => draft.nowMs, bootId: BOOT },
-    // Time is the explorer's: no timer ever fires by itself.
+    // The explorer controls time, so no timer fires by itself.
     timers: { after: () => () => undefined },
     ids: { fresh: unused },
     store: smallStore(draft),
@@ -69,7 +69,7 @@ function smallObserver(draft: Draft): ObserverPort {
   const told = (name: string, key: keyof SmallWorld['projections'], work: () => void) =>
     draft.effect(name, () => {
       work();
-      // What it takes in it says at once; what programs say reaches it, and then the engine, in its own time.
+      // The observer reports a publication at once. Programs' reports reach it, and then the engine, in separate steps.
       draft.observes(key, correlationOf(draft.world, key));
       return ok('acknowledged' as const);
     });
@@ -224,7 +224,7 @@ function smallLease(draft: Draft): LeasePort {
         draft.change({ [state.lease]: Object.fromEntries(rows) });
         return ok('written' as const);
       }),
-    // The stores of one move are moved in one step: between them stands no choice of the decisions.
+    // All stores of one move change in one step, because no decision is made between them.
     swap: (state, { from, to }) =>
       draft.effect('swap', () => {
         const { release, stateSchema, epoch, activation } = to;

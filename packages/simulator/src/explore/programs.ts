@@ -107,13 +107,13 @@ function launched(
   };
 }
 
-/** Programs that run beside one: a launcher at its gate is none yet. */
+/** The programs that run alongside this one. A launcher at its gate does not count yet. */
 const besides = ({ world }: Draft, id: string): readonly string[] =>
   Object.values(world.programs)
     .filter(({ activation, alive, gate }) => alive && gate !== 'waiting' && activation.activation !== id)
     .map(({ activation }) => activation.activation);
 
-/** What one program may do of its own accord next, each by its name. */
+/** What one program may do next on its own, each move with its name. */
 export function movesOf(
   program: SmallProgram,
 ): readonly { readonly name: string; readonly move: (draft: Draft) => void }[] {
@@ -129,7 +129,7 @@ export function movesOf(
   if (mayServe && !(said.state === 'active' && said.epoch === (schema === null ? null : granted))) {
     moves.push({ name: 'is active', move: (draft: Draft) => say(draft, id, 'active') });
   }
-  // The term of a handover that was not made is over.
+  // The term of a handover that never happened has expired.
   if (relinquished !== null) {
     moves.push({ name: 'goes on', move: (draft: Draft) => draft.program(id, { relinquished: null }) });
   }

@@ -1,15 +1,15 @@
 import type { KindName, RecordOf } from '@idunn/authority';
 import type { RecordStore, RecordValue, StoredRecord } from '@idunn/kernel';
 
-/** What is durable: the records by kind and id. The history is written only, and left out. */
+/** The durable state: records by kind and id. The history is never read, so it is left out. */
 export type Records = ReadonlyMap<string, RecordValue>;
 
-/** The one engine of one target meets no other writer: every record is of the first generation. */
+/** One engine with one target meets no other writer, so every record has generation 1. */
 const GENERATION = 1;
 
 export const nameOf = (kind: string, id: string): string => `${kind} ${id}`;
 
-/** The record store over records that are replaced, never changed. */
+/** A record store over immutable maps of records. */
 export function smallStore(held: { records: Records }): RecordStore {
   const stored = (kind: string, id: string, value: RecordValue): StoredRecord => ({
     key: { space: 'journal', kind, id },

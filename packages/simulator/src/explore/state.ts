@@ -5,7 +5,7 @@ import { distance, IDS, plain } from './plain.ts';
 import { nameOf, type Records } from './records.ts';
 import type { SmallWorld } from './world.ts';
 
-/** How often what goes wrong may still go wrong. */
+/** How many more faults of each kind may happen. */
 export interface FaultBudget {
   /** Deaths of the engine. */
   readonly crash: number;
@@ -23,7 +23,7 @@ export interface State {
   readonly nowMs: number;
   readonly records: Records;
   readonly world: SmallWorld;
-  /** The engine that lives now; `null` between its death and the takeover. */
+  /** The running engine. `null` between its death and the takeover. */
   readonly memory: Memory | null;
   readonly hands: Hands;
   /** What has happened that the engine has not decided about yet; `null`: anything. */
@@ -31,20 +31,23 @@ export interface State {
   readonly budget: FaultBudget;
 }
 
-/** An answer that is so old that every retry is due. */
+/** An answer this old makes every retry due. */
 export const OLD_MS = 32_000;
-/** From so many attempts on the decisions tell none apart: the wait has reached its cap, patience its end. */
+/**
+ * The decisions treat all attempts from this number on alike: the backoff has reached its cap, and the retries their
+ * limit.
+ */
 const ATTEMPTS_CAP = 8;
 
 export interface Sealed {
   readonly state: State;
-  /** Equal for states that go on alike. */
+  /** A fingerprint that is equal for states that behave alike. */
   readonly print: string;
-  /** A number of each prefix that no identifier of the state has. */
+  /** Returns an identifier with this prefix that the state does not use. */
   readonly unused: (prefix: string) => string;
 }
 
-/** A state without what nothing in it can lead to any more, and its print. */
+/** Removes unreachable parts from a state, and computes its fingerprint. */
 export function seal(whole: State): Sealed {
   const { nowMs, memory, budget } = whole;
   const { programs, minted, spent, ...world } = whole.world;
@@ -89,7 +92,7 @@ export function seal(whole: State): Sealed {
   return { state, print: hash('sha1', text, 'base64'), unused: unusedIn(ids) };
 }
 
-/** Identifiers by the order in which they appear: which number one got is nobody's business. */
+/** Renumbers identifiers in order of appearance, because their actual numbers do not matter. */
 function renamer(): (text: string) => string {
   const names = new Map<string, string>();
   return (text) =>
@@ -106,7 +109,7 @@ const unusedIn =
     for (let number = 1; ; number += 1) if (!ids.has(`${prefix}-${number}`)) return `${prefix}-${number}`;
   };
 
-/** Records that are read again by name only: they go with the last that names them. */
+/** Records that are only read by name. They are dropped with the last reference to them. */
 const NAMED_KINDS = ['activation ', 'transaction ', 'ready-proof ', 'incident '];
 
 function keptRecords(records: Records, isNamed: (name: string) => boolean): Records {
@@ -127,7 +130,9 @@ function withAnswers(memory: Memory, isNamed: (key: string) => boolean): Memory 
   };
 }
 
-/** Transactions that a target still works at, its own record and continuity's; everything else is written only. */
+/**
+ * The text of the target's record, continuity's record and the open transactions. All other records are only written.
+ */
 function recordsText(records: Records, nowMs: number): string {
   let text = '';
   for (const [name, value] of records) {
@@ -171,7 +176,7 @@ function restartText({ vigil: restarts, due }: Memory, nowMs: number): string {
 
 interface AnswerTexts {
   readonly texts: readonly string[];
-  /** Keys of those whose order matters: one decision compares them. */
+  /** The keys of answers whose order matters, because a decision compares them. */
   readonly ordered: readonly string[];
 }
 
@@ -202,7 +207,7 @@ function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: Dep
   return { texts, ordered: answers.filter(([key]) => COMPARED.test(key)).map(([key]) => key) };
 }
 
-/** Before a handover the candidate's lease connection is asked for until it stands, the incumbent's three times. */
+/** Before a handover, the candidate's channel is retried until it opens, and the incumbent's three times. */
 function capOf(key: string, at: DeployState | null): number {
   if (at === null || 'passage' in at || !key.startsWith('open-channel ')) return ATTEMPTS_CAP;
   return 'launch' in at && key.endsWith(` ${at.launch?.id}`) ? 1 : 3;
@@ -210,7 +215,7 @@ function capOf(key: string, at: DeployState | null): number {
 
 type DeployState = TransactionRecord['state'];
 
-/** Before the phase is left that an effect belongs to, nothing else is of interest in it; nor is it afterwards. */
+/** Effects whose answers matter only in these phases. */
 const PHASES_OF: readonly (readonly [RegExp, readonly DeployState['phase'][]])[] = [
   [/^plan$/, ['planned']],
   [/^materialize$/, ['materialized']],
@@ -218,7 +223,7 @@ const PHASES_OF: readonly (readonly [RegExp, readonly DeployState['phase'][]])[]
   [/^publish-expected /, ['expected-published']],
   [/^write-claim /, ['activation-issued', 'candidate-started', 'activation-observed', 'warming']],
 ];
-/** What ends a transaction. */
+/** The effects that finish a transaction. */
 const LAST = /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy|share)/;
 
 function isLookedAt({ phase }: DeployState, key: string): boolean {
@@ -228,8 +233,8 @@ function isLookedAt({ phase }: DeployState, key: string): boolean {
 }
 
 const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
-/** Asked again after a moment although they were answered well. */
+/** Effects that are repeated after a moment even if they succeeded. */
 const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;
-/** Answers whose value says more than that it was done. */
+/** Effects whose answer carries a value beyond success. */
 const VALUED =
   /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|autopsy|share)/;

@@ -5,8 +5,8 @@ import { OLD_MS, type State } from './state.ts';
 const LONG_MS = OLD_MS;
 
 /**
- * What waits for a further look or a retry may have it: everything that was answered or read is old. The clock of the
- * phases stays: whether a deadline is past is another question, and has another move.
+ * Ages all answers and readings, so that any waiting poll or retry is due. The phase clock does not advance, because
+ * passing a deadline is a separate move.
  */
 export function afterAMoment(state: State): State | null {
   const { memory } = state;
@@ -36,7 +36,7 @@ function aged({ lanes: runs, vigil: restarts }: Memory): Memory {
   };
 }
 
-/** The nearest deadline of what is waited for has come; of what is being done, all of them. */
+/** Advances to the nearest deadline of any wait. If only effects are running, advances past all deadlines. */
 export function atDeadline(state: State): State | null {
   const { memory, nowMs } = state;
   if (memory === null || memory.due) return null;

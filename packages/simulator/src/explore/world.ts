@@ -6,7 +6,7 @@ import { digestOf } from '../world/sources.ts';
 /** The one boot of a small world. */
 export const BOOT = 'boot';
 
-/** One program as a value: what it is, what it was told, and what it said last. */
+/** One program as a value: what it is, what it was sent, and what it last reported. */
 export interface SmallProgram {
   readonly activation: Activation;
   readonly executable: Digest;
@@ -23,13 +23,13 @@ export interface SmallProgram {
     readonly sequence: number;
   } | null;
   readonly granted: number | null;
-  /** The request that it gave its lease up for. */
+  /** The request for which it relinquished its lease. */
   readonly relinquished: string | null;
   /** The nonce that it read back last. */
   readonly echoed: string | null;
 }
 
-/** What the observer keeps of one incarnation, and what it signed of it last. */
+/** What the observer stores for one incarnation, and the last Ready that it signed for it. */
 export interface SmallProjection {
   readonly activation: Activation | null;
   readonly observed: ObservedRuntime | null;
@@ -49,13 +49,13 @@ export interface SmallWorld {
   /** The rows of the stores, and the one that is kept in a file. */
   readonly rows: Readonly<Record<string, LeaseRow>>;
   readonly file: Readonly<Record<string, LeaseRow>>;
-  /** The highest epoch that anybody was ever named under. */
+  /** The highest epoch that a row has ever granted. */
   readonly highest: number;
   readonly claim: OwnerClaim | null;
   readonly route: { readonly members: readonly RouteMember[] } | null;
   readonly staged: Readonly<Record<string, readonly RouteMember[]>>;
   readonly projections: Readonly<Record<IncarnationKey, SmallProjection>>;
-  /** What the observer told the engine last; it lags behind what the observer would say now. */
+  /** What the observer last reported to the engine. It lags behind the observer's current view. */
   readonly words: Readonly<Record<IncarnationKey, Correlation>>;
   readonly frozen: boolean;
   readonly rehearsed: readonly string[];
@@ -92,7 +92,7 @@ export function handleOf({ activation }: Pick<SmallProgram, 'activation'>): Work
   return { version: 1, driver: 'process', target: activation.target, activation: activation.activation, identity };
 }
 
-/** What the driver sees in it: the launcher, until it has become the program. */
+/** What the driver observes: the launcher, until it has become the program. */
 export function observedOf(program: SmallProgram): ObservedRuntime {
   const { identity } = handleOf(program);
   const runs = { identity, executable: program.executable, argv: digestOf('argv'), entry: null };
@@ -100,7 +100,7 @@ export function observedOf(program: SmallProgram): ObservedRuntime {
   return program.gate === 'waiting' ? { ...runs, ...launcher } : runs;
 }
 
-/** Its own signed word, as it was said last. */
+/** The program's latest presence. */
 export function presenceOf({ activation, said, schema }: SmallProgram): Presence | null {
   if (said === null) return null;
   const { activation: id, keyId, target, incarnation, endpoint } = activation;
@@ -126,7 +126,7 @@ export function presenceOf({ activation, said, schema }: SmallProgram): Presence
   };
 }
 
-/** Whom a place of rows names; `null` when nobody, or not the same one in each. */
+/** The activation that a set of rows names. `null` if they name none, or disagree. */
 export function namedIn(rows: SmallWorld['rows']): { readonly activation: string; readonly epoch: number } | null {
   const [first, ...others] = Object.values(rows);
   if (first === undefined || first.activation === null) return null;
@@ -134,7 +134,7 @@ export function namedIn(rows: SmallWorld['rows']): { readonly activation: string
   return others.every((row) => row.activation === activation && row.epoch === epoch) ? { activation, epoch } : null;
 }
 
-/** Whom the lease names, in whichever place it moved last. */
+/** The activation that the lease names, in whichever location it moved last. */
 export function named({ rows, file }: SmallWorld): ReturnType<typeof namedIn> {
   const [inRows, inFile] = [namedIn(rows), namedIn(file)];
   return (inFile?.epoch ?? 0) > (inRows?.epoch ?? 0) ? inFile : inRows;

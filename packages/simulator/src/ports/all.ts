@@ -22,7 +22,7 @@ import { fakeRoute } from './route.ts';
 import { withUnreadable } from './unreadable.ts';
 import { fakeWorkload } from './workload.ts';
 
-/** Everything that one life of the engine reaches of the simulated world. */
+/** The ports through which one life of the engine reaches the simulated world. */
 export function fakePorts(
   world: World,
   life: Life,

@@ -15,7 +15,7 @@ const CLOSED = {
 
 type Reached = { readonly opening: Promise<GateResult> | null } | 'nobody' | 'silent';
 
-/** The lease connections of one engine's life. */
+/** The channels to the programs, for one life of the engine. */
 export function fakeChannel(world: World, life: Life): ChannelPort {
   const open = new Set<string>();
   const connected = (activation: string) => {
@@ -40,7 +40,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
       const process = connected(activation);
       const presence = process?.heard() ?? null;
       const nowMs = world.time.monotonicMs;
-      // What runs says so again and again.
+      // A running program repeats its presence continually.
       return presence === null ? absent : seen({ presence, ageMs: nowMs - (process?.quietSinceMs ?? nowMs) });
     },
     echo: (activation) =>
@@ -51,7 +51,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
           if (process === null || process.paused) return unknown('no answer');
           const rows = world.stateOf(process.activation.target).rows;
           if (process.gate !== 'none') return unknown('its program keeps no row');
-          // A database of its own is a copy of the one that it was started beside, and what lies in it stays there.
+          // A program's own database is a copy of the one that it was started with, and never gets later changes.
           const read = process.behaviour === 'own-database' ? process.copied : rows;
           return seen(Object.fromEntries([...read].map(([store, row]) => [store, row.nonce ?? 'none'])));
         },
@@ -67,7 +67,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
             if (process === null || deaf) return null;
             world.ledger.note({ kind: 'asked', activation });
             const { lastWriteAtMs } = process;
-            // It says so, and writes on for as long as its row lets it.
+            // The program claims to have relinquished, but keeps writing as long as its row allows.
             if (process.behaviour === 'feigns-relinquish') return { kind: 'relinquished', lastWriteAtMs };
             whenAwake(process, () => {
               process.relinquished = { requestId, epoch };

@@ -1,7 +1,7 @@
 import type { EnginePorts } from '@idunn/authority';
 import type { World } from '../world/world.ts';
 
-/** The same ports; what programs and the proxy are given becomes a part of the ledger (I11). */
+/** Wraps the ports to record in the ledger what programs and the proxy are given (I11). */
 export function withGiven(world: World, ports: EnginePorts): EnginePorts {
   const { workload, route } = ports;
   return {

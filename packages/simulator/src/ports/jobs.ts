@@ -7,7 +7,7 @@ import type { Life } from './life.ts';
 
 const UNSEEN: JobEnd = { exit: null, isCutOff: false };
 
-/** Jobs that join simulated programs, and the lease that ends them before its row moves, as the driver's does. */
+/** Jobs that join simulated programs, and a lease that stops them before its row moves, as the real driver's does. */
 export function fakeJobs(
   world: World,
   life: Life,

@@ -18,7 +18,7 @@ export const storesOf = (state: StateContract): readonly string[] =>
 
 const isOwn = (one: OwnerClaim, other: OwnerClaim): boolean => one.fleet === other.fleet && one.target === other.target;
 
-/** Why `claim` may not take the place of the one that is there; `null` if it may. */
+/** Why `claim` may not replace the existing claim, or `null` if it may. */
 export function foreignClaim(there: OwnerClaim | null, claim: OwnerClaim, over: OwnerClaim | null): Refusal | null {
   if (there === null || isOwn(there, claim) || isDeepStrictEqual(there, over)) return null;
   return refusal('foreign-claim', `The state was claimed by ${there.fleet}/${there.target} meanwhile.`);
@@ -40,8 +40,8 @@ export function fakeLease(world: World, life: Life): LeasePort {
   };
 
   /**
-   * A program that begins, or ceases, to compare rows has its row elsewhere from now on: who held the state there holds
-   * it here, as the driver has it, and the epoch goes on (I1).
+   * A program that starts or stops comparing rows has its row in a new location. The holder carries over, as in the
+   * real driver, and the epoch continues (I1).
    */
   const takeOver = (state: StateContract): void => {
     const { claim, [state.lease === 'file' ? 'rows' : 'file']: there } = rootOf(state);
@@ -51,7 +51,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
     for (const [store] of here) set(state, store, { ...left, nonce: null });
   };
 
-  /** Moves of several rows are made one after another, as their driver does; nothing comes after one that died. */
+  /** Moves of several rows run one at a time, as in the real driver. Nothing runs after one that died. */
   const turns = new Map<string, Promise<unknown>>();
   const inTurn = (target: string, move: () => Promise<SwapAnswer>): Promise<SwapAnswer> => {
     const moved = (turns.get(target) ?? Promise.resolve()).then(move, move);
@@ -110,7 +110,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
         const { release, stateSchema, epoch } = to;
         set(state, store, { ...rowAt(store), epoch, activation, release, stateSchema });
       };
-      /** A repeat goes on where the last one ended. */
+      /** A retry continues where the last attempt stopped. */
       const refusing = (): SwapAnswer | null => {
         if (holder?.alive === true && holder.behaviour === 'holds-database')
           return { kind: 'busy', store: stores[0] ?? '' };
@@ -167,7 +167,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
         world.moved(targetOf(state), 'adopted');
         return ok(rowsOf(state));
       }),
-    // It throws no dice, so that the rounds of the watch leave the course of a seed alone.
+    // Draws no random numbers, so that the watch's rounds do not change a seed's run.
     async look(state) {
       if (!life.alive) return silence();
       const { id = null, claim, rows, file, lacks = false, inUseAt } = rootOf(state);
@@ -184,7 +184,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
         root.id ??= world.freshStateId();
         return ok(root.id);
       };
-      // The watch writes these between transactions, so they are no crash points of one.
+      // The watch writes these between transactions, so they are not a transaction's crash points.
       if (marking !== 'running' && marking !== 'stopped') return life.effect('mark-state', write);
       return life.alive ? Promise.resolve(write()) : silence();
     },
@@ -213,11 +213,11 @@ export function fakeLease(world: World, life: Life): LeasePort {
   };
 }
 
-/** It hangs in a write of its own, and lets nobody else write. */
+/** Whether the process hangs in its own write, blocking every other writer. */
 const holds = ({ alive, behaviour, writing, activation }: Process, target: string): boolean =>
   alive && writing && behaviour === 'holds-database' && activation.target === target;
 
-/** One store of them names somebody else. */
+/** Makes one store's row name another activation. */
 function garbled(rows: Evidence<LeaseRows>): Evidence<LeaseRows> {
   const [store, row] = rows.kind === 'seen' ? (Object.entries(rows.value)[0] ?? []) : [];
   if (rows.kind !== 'seen' || store === undefined || row === undefined) return rows;

@@ -19,11 +19,11 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
  * The opposite of each is told where it can only make Idunn more careful.
  */
 export interface Lies<T> {
-  /** Says that it was done; nothing was. */
+  /** Reports success, but does nothing. */
   readonly claimed?: () => T;
-  /** Says that it was not done; it was. */
+  /** Reports failure, but does the work. */
   readonly denied?: () => T;
-  /** Tells of something else than what was asked about. */
+  /** Returns data about something other than what was requested. */
   readonly garbled?: () => T;
 }
 export type Lie = keyof Lies<unknown>;

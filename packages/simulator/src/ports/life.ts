@@ -2,20 +2,20 @@ import type { World } from '../world/world.ts';
 import type { Lie, Lies } from './lies.ts';
 
 /**
- * What an effect may meet. `lost`: it is done, and the answer does not come back; `late`: the answer comes when others
- * have overtaken it; `doubled`: it is carried out twice; `overtaken`: what is asked later is carried out before it, and
- * its answer is lost. Otherwise it is answered falsely.
+ * What may happen to an effect. `lost`: it is done, but the reply is lost. `late`: the reply arrives after later ones.
+ * `doubled`: it runs twice. `overtaken`: later requests run before it, and its reply is lost. The other values are
+ * false replies.
  */
 export type Fate = 'go' | 'die-before' | 'die-after' | 'lost' | 'late' | 'doubled' | 'overtaken' | Lie;
 
-/** What an effect may meet beside what every one may. */
+/** The faults that an effect may meet in addition to the common ones. */
 export interface Prospects {
   readonly lies: readonly Lie[];
   /** It travels to another process, and may arrive after its caller has gone on or has died. */
   readonly far: boolean;
 }
 
-/** Decides what each effect and each reading of a life meets. */
+/** Decides the fault for each effect and each reading of a life. */
 interface Fortunes {
   fate(name: string, prospects: Prospects): Fate;
   garbles(): boolean;
@@ -60,7 +60,7 @@ export class Life {
     this.#world.pace.stir();
     if (fate === 'overtaken') {
       const { bootId } = this.#world.time;
-      // It is on its way to a process of this machine, and goes down with that.
+      // The request is in flight to a process on this machine, so a reboot drops it.
       this.#world.time.after(LATE_MS, () => void (bootId === this.#world.time.bootId && work()));
       throw new LostAnswer(name);
     }
@@ -94,7 +94,7 @@ export class Life {
     if (!this.alive) return silence();
   }
 
-  /** A reading that may tell of something else than what was asked about. */
+  /** A reading that may return data about something other than what was requested. */
   look<T>(work: () => T, garbled: (seen: T) => T): Promise<T> {
     return this.read(() => (this.#fortunes.garbles() ? garbled(work()) : work()));
   }
@@ -107,7 +107,7 @@ export class Life {
   }
 }
 
-/** An effect that happened and did not answer. */
+/** An effect that happened, but whose reply was lost. */
 export class LostAnswer extends Error {
   readonly effect: string;
   constructor(effect: string) {

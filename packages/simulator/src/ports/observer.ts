@@ -14,7 +14,7 @@ import type { Life } from './life.ts';
 
 const ACKNOWLEDGED = ok('acknowledged' as const);
 
-/** What a request makes of a projection, as the observer judges it. */
+/** Applies a request to a projection, by the observer's own rules. */
 function publish(world: World, key: IncarnationKey, request: ObserverRequest): Outcome<'acknowledged'> {
   const projection = world.projections.get(key);
   const view: PublicationView = {

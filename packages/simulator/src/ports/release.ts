@@ -64,7 +64,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         {
           lies: {
             denied: () => refused(refusal('step-failed', 'The simulated runner says that a step failed.')),
-            // Another program than the one that will run: what runs is observed and held against it (I2).
+            // Reports a different program from the one that will run. What runs is observed and compared with it (I2).
             garbled: () => ok({ ...sealedFor(plan), executableDigest: digestOf('built elsewhere'), stepsMs: 1 }),
           },
         },
@@ -84,7 +84,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         if (world.altered.delete(release)) world.setAside.set(release, runningFrom(world, release));
         return ok({ setAside: world.setAside.has(release) ? 'An added file was moved.' : null });
       };
-      // The check of a whole release changes nothing, so a crash around it is one between two other effects.
+      // Checking an intact release changes nothing, so a crash around it equals a crash between two other effects.
       if (world.altered.has(release)) return life.effect('check-release', check);
       return life.alive ? Promise.resolve(check()) : silence();
     },

@@ -2,7 +2,7 @@ import type { RevocationPort } from '@idunn/authority';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 
-/** The copies outside the record store, which a restore of the records leaves alone. */
+/** The revocations stored outside the record store, which a restore of the records does not affect. */
 export const fakeRevocations = ({ revocations }: World, life: Life): RevocationPort => ({
   list: async () => [...revocations.values()],
   keep: (record) => life.effect('keep-revocation', () => void revocations.set(record.build, record)),

@@ -31,7 +31,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
     route.holdUntilMs = 0;
     clients.get(name)?.released(route);
   };
-  /** One stage stands at a time: a newer one takes its place. */
+  /** Only one snapshot is staged at a time. A newer one replaces it. */
   const stage = (name: string, members: readonly RouteMember[]): Outcome<Staged> => {
     const id = `stage-${world.nextStage}`;
     world.nextStage += 1;
@@ -48,7 +48,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
     world.traffic.published(name);
     letGo(name);
   };
-  /** A proxy that lags serves what it accepted last, once it is as far as it was to be with the first. */
+  /** A lagging proxy serves the latest accepted snapshot, at the time when the first would have taken effect. */
   const accept = (name: string, staged: StagedRoute): void => {
     if (world.proxyLagMs === 0) return serve(name, staged);
     const isLate = world.accepted.has(name);
@@ -176,7 +176,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
   };
 }
 
-/** It names another member than it serves. */
+/** Reports a different member from the one that is served. */
 const garbled = (state: Evidence<RouteState>): Evidence<RouteState> =>
   state.kind === 'seen'
     ? seen({ ...state.value, members: [{ ...ELSEWHERE, backend: { host: '127.0.0.1', port: 1 } }] })

@@ -5,7 +5,7 @@ import type { Unreadable, World } from '../world/world.ts';
 
 const targetOf = ({ root }: StateContract): string => root.slice('/state/'.length);
 
-/** The same ports in a world in which some things cannot be looked at for a while. */
+/** Wraps the ports so that some things are unreadable for a while. */
 export function withUnreadable(world: World, ports: EnginePorts): EnginePorts {
   const { workload, lease, route } = ports;
   const unless = async <T>(what: Unreadable, target: string, read: () => Promise<Evidence<T>>): Promise<Evidence<T>> =>

@@ -14,7 +14,7 @@ import { type Life, silence } from './life.ts';
 /** Starts, finds, observes and stops simulated programs; one launch for each activation, ever. */
 export function fakeWorkload(world: World, life: Life, fleetAt: (target: string) => string): WorkloadPort {
   const watched = new Set<string>();
-  /** The process that such a request makes, before anything of it runs. */
+  /** The process that a request creates, before it runs. */
   const made = (request: LaunchRequest): Process => {
     const commit = commitBehind(world, request);
     world.nextPid += 1;
@@ -54,7 +54,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
         'mint',
         (): Outcome<Activation> => {
           const known = world.activations.get(request.activation);
-          // Nothing is left of what was removed: it would be made anew.
+          // Nothing is left of a removed activation, so it would be minted again.
           if (world.spent.has(request.activation))
             world.ledger.note({ kind: 'minted', activation: request.activation });
           if (known !== undefined) return ok(known);
@@ -123,7 +123,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       if (world.stuck.has(handle.target)) return silence();
       const process = world.processes.get(handle.activation);
       const ending = process?.ending === true;
-      // What is read of one that ends says nothing, and when that is told it is gone.
+      // Reading an exiting process gives `unknown`, and it is gone by the time that is returned.
       if (ending) await world.time.sleep(world.endingMs);
       return life.look(
         (): Evidence<ObservedRuntime> => {
@@ -138,7 +138,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       const process = world.processes.get(handle.activation);
       await life.effect('stop', () => undefined);
       if (process?.alive === true) await world.time.sleep(Math.min(graceMs, world.dice.between(0, 10)));
-      // It ends as it is asked to. Its child does not, and is killed after the grace.
+      // The process exits on request. Its child does not, and is killed after the grace period.
       if (process?.child === true && life.alive) {
         world.end(process, true);
         await world.time.sleep(graceMs);
@@ -191,7 +191,7 @@ function endpointOf(world: World, { launch }: MintRequest): Activation['endpoint
   return { host, port: world.nextPort };
 }
 
-/** A plan is one fleet's. */
+/** Each plan belongs to one fleet. */
 const fleetOf = (world: World, { expected }: MintRequest): string =>
   world.plans.get(expected.revision)?.fleet ?? OUR_FLEET;
 
@@ -202,7 +202,7 @@ function commitBehind(world: World, { release }: LaunchRequest): string {
   return plan.source.commit;
 }
 
-/** It is not seen, or another program is, or another process. */
+/** Reports the process as absent or unreadable, or as another program or another process. */
 function garbled(world: World, observed: Evidence<ObservedRuntime>): Evidence<ObservedRuntime> {
   if (observed.kind !== 'seen') return observed;
   const { value } = observed;

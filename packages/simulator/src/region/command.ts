@@ -5,9 +5,9 @@ import { runRegion } from './run.ts';
 import { scenarioOf } from './scenario.ts';
 import { bite, TEETH } from './teeth.ts';
 
-/** Violations of one seed that are told. */
+/** The limit on violations printed for one seed. */
 const TOLD_LIMIT = 5;
-/** Failing seeds that the last line names; each was told. */
+/** The limit on failing seeds named in the last line. Each one was already printed. */
 const NAMED_LIMIT = 100;
 const PROGRESS_EVERY_S = 10;
 
@@ -20,7 +20,7 @@ export interface RegionCommand {
   readonly commit: string;
 }
 
-/** `npm run simulate -- --region`. Prints one line of JSON last, and answers whether all was well. */
+/** `npm run simulate -- --region`. Prints one line of JSON last, and returns whether everything passed. */
 export async function simulateRegion(command: RegionCommand): Promise<boolean> {
   const { isWell, ...figures } = command.teeth ? await bites() : command.explore ? everyState() : await seeds(command);
   const { user, system } = process.cpuUsage();
@@ -49,7 +49,7 @@ async function seeds({ seeds: wanted, from, trace, commit }: RegionCommand): Pro
       const replay = `npm run simulate -- --region --seeds 1 --from ${seed} --trace`;
       console.error(`seed ${seed} at commit ${commit}: ${of} at ${atMs} ms: ${detail}; again with: ${replay}`);
     }
-    // A run never leaves the queue of ticks, so a signal is heard only here.
+    // A run never leaves the tick queue, so signals are handled only here.
     await new Promise(setImmediate);
     if (process.uptime() - toldAtS < PROGRESS_EVERY_S) continue;
     toldAtS = process.uptime();

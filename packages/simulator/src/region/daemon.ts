@@ -12,7 +12,7 @@ const END_AFTER_MS = 20_000;
 const END_PAUSE_MS = 30_000;
 const GIGABYTE = 2 ** 30;
 
-/** Changes what one daemon is given, so that it breaks a promise. */
+/** Alters one daemon's ports, so that it breaks a guarantee. */
 export type Tampering = (ports: RegionPorts, life: DaemonLife) => RegionPorts;
 
 export interface SimulatedDaemon {
@@ -34,7 +34,7 @@ export interface Surroundings {
   readonly turnOff: (machine: string) => void;
 }
 
-/** Starts the real region over the fakes of one machine. It answers only if the daemon lives through its start. */
+/** Starts the real region on one machine's fakes. It resolves only if the daemon survives its start. */
 export async function startDaemon(
   machine: SimulatedMachine,
   { scenario, tampering, turnOff }: Surroundings,

@@ -6,15 +6,15 @@ import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 import type { RegionWorld } from './world/world.ts';
 
-/** Starts the machines and their daemons, strikes them, and brings them back. */
+/** Starts the machines and their daemons, injects faults into them, and brings them back. */
 export class RegionMachines {
-  /** Machines that a person has seen off and is saying so of. Nobody turns them on meanwhile. */
+  /** Machines that an operator has seen off and is declaring so. They are not turned on meanwhile. */
   readonly keptOff = new Set<SimulatedMachine>();
   readonly #world: RegionWorld;
   readonly #scenario: RegionScenario;
   readonly #tampering: Tampering;
   readonly #daemons = new Map<SimulatedMachine, SimulatedDaemon>();
-  /** What ends each fault that stands. */
+  /** For each active fault, the function that ends it. */
   readonly #standing = new Set<() => void>();
 
   constructor(world: RegionWorld, scenario: RegionScenario, tampering: Tampering) {

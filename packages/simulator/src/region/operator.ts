@@ -5,12 +5,12 @@ import type { OperatorCommand } from './scenario.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 import type { RegionWorld } from './world/world.ts';
 
-/** How long a machine is off before a person says so. */
+/** How long a machine is off before an operator declares it off. */
 const NOTICED_AFTER_MS = 16_000;
 /** How long a person waits for a command whose daemon may have died. */
 const PATIENCE_MS = 30_000;
 
-/** A person who gives commands, and says of machines that are off that they are. */
+/** An operator who gives commands, and declares machines off when they are. */
 export class Operator {
   readonly #world: RegionWorld;
   readonly #machines: RegionMachines;
@@ -57,7 +57,7 @@ export class Operator {
     }
   }
 
-  /** Says of each machine that has been off for a while that it is. */
+  /** Declares every machine off that has been off for a while. */
   lookAround(): void {
     const { nowMs } = this.#world.time;
     for (const machine of this.#world.machines) {
@@ -70,8 +70,8 @@ export class Operator {
   }
 
   /**
-   * Takes back what people asked for, so that every service is wanted again. A machine is turned on only where
-   * nothing else can help: it has the only data, or a service that is not failed over, or no other is on.
+   * Reverts the operators' requests, so that every service is wanted again. It turns a machine on only if nothing else
+   * helps: the machine has the only data, or a service that does not fail over, or no other machine is on.
    */
   tidy(services: readonly string[]): void {
     const { machines, store } = this.#world;

@@ -21,7 +21,7 @@ const TIDY_EVERY_MS = 5_000;
 
 export interface RegionRunReport extends Counts {
   readonly violations: readonly RegionViolation[];
-  /** The points that the daemons passed while faults could strike, in order. */
+  /** The crash points that the daemons passed while faults could strike, in order. */
   readonly points: readonly string[];
   readonly world: RegionWorld;
 }
@@ -65,7 +65,7 @@ class RegionRun {
     this.#operator = new Operator(this.world, this.#machines);
   }
 
-  /** Answers what was still amiss when its time had run out. */
+  /** Returns what was still wrong when the time ran out. */
   async toTheEnd(): Promise<readonly RegionViolation[]> {
     const { world } = this;
     void this.#machines.found();
@@ -122,7 +122,7 @@ class RegionRun {
     else this.#machines.strike(machine, what, forMs);
   }
 
-  /** Time passes until nothing is amiss, and nothing that is late can land any more. */
+  /** Runs until nothing is wrong and no late write can still land. */
   async #untilWell(more: () => readonly RegionViolation[]): Promise<readonly RegionViolation[]> {
     const { time } = this.world;
     const limitMs = time.nowMs + CALM_LIMIT_MS;

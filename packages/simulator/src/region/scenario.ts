@@ -19,7 +19,10 @@ export const FAULTS = [
 export type MachineFault = (typeof FAULTS)[number];
 
 export const COMMANDS = ['deploy', 'drain', 'move', 'rebalance', 'down', 'hold', 'remove'] as const;
-/** `declare-off` is a person's word on a machine that may well run. No seed draws it: it suspends the promises. */
+/**
+ * `declare-off` is an operator declaring a machine off that may still be running. No seed draws it, because it voids
+ * the guarantees.
+ */
 export type OperatorCommand = (typeof COMMANDS)[number] | 'declare-off';
 
 export interface RegionHappening {
@@ -28,13 +31,13 @@ export interface RegionHappening {
   readonly service: string;
   /** The machine by its number, or the one that is the service's home then. */
   readonly on: number | 'home';
-  /** How long it stands. Whatever stands when the faults stop ends then, but a machine may stay off. */
+  /** How long the fault lasts. Active faults end when the faults stop, but a machine may stay off. */
   readonly forMs: number;
 }
 
-/** What strikes a machine, or is asked of it, as its daemon passes a point. */
+/** A fault or command that hits a machine when its daemon passes a crash point. */
 export interface RegionStrike {
-  /** The how-manieth point since `FIRST_FAULT_MS`, over all machines; or the first of this name. */
+  /** The point's number since `FIRST_FAULT_MS`, counted over all machines, or the first point with this name. */
   readonly point: number | string;
   readonly what: MachineFault | OperatorCommand;
   readonly forMs: number;
@@ -46,7 +49,7 @@ export interface RegionScenario {
   /** Each service, and the machines on which `idunn up` is first given for it at the same time. */
   readonly services: Readonly<Record<string, readonly number[]>>;
   readonly warmCopies: number;
-  /** Whether the region has a power switch. Without one a person says that a machine is off. */
+  /** Whether the region has a power switch. Without one, an operator declares a machine off. */
   readonly hasDriver: boolean;
   readonly weather: Weather;
   readonly happenings: readonly RegionHappening[];
@@ -54,7 +57,7 @@ export interface RegionScenario {
   readonly calmFromMs: number;
 }
 
-/** Until then the members join. The first deployments are given then. */
+/** The members join before this time. The first deployments start at it. */
 export const FIRST_FAULT_MS = 3_000;
 export const FOR_EVER_MS = 3_600_000;
 export const FAIR: Weather = {
@@ -67,7 +70,7 @@ export const FAIR: Weather = {
   skewMs: 0,
 };
 
-/** Two members and one service on the first, in fair weather. */
+/** Two members and one service on the first, with no random faults. */
 export const plain = (more: Partial<RegionScenario>): RegionScenario => ({
   seed: 1,
   members: 2,

@@ -41,7 +41,7 @@ export const inventsProofs =
     return { ...ports, bucket };
   };
 
-/** A write without an answer counts as refused, so what is read back seems to be another's. */
+/** Treats a write without a reply as refused, so that what is read back appears to be another writer's. */
 export const takesOwnWritesForOthers: Tampering = (ports) => {
   const unanswered = new Set<string>();
   const bucket: Bucket = {
@@ -62,7 +62,7 @@ export const takesOwnWritesForOthers: Tampering = (ports) => {
   return { ...ports, bucket };
 };
 
-/** The disk says "serving" while a release is on its way, so a daemon that never heard the answer serves on. */
+/** The disk still records "serving" while a release is in flight, so a daemon that missed the reply keeps serving. */
 export const forgetsItsRelease: Tampering = (ports, { machine }) => {
   const commit: typeof ports.store.commit = (batch) => {
     const mutations = batch.mutations.map((mutation) => {

@@ -5,7 +5,7 @@ import { runRegion } from './run.ts';
 import { at, FAIR, plain, type RegionScenario } from './scenario.ts';
 import { forgetsItsRelease, inventsProofs, takesOwnWritesForOthers, withCopies } from './tamperings.ts';
 
-/** A region whose ports are tampered with so that it breaks one promise, and the run in which that must be seen. */
+/** A region whose ports are altered to break one guarantee, and the run that must expose it. */
 export interface RegionTooth {
   readonly name: string;
   readonly breaks: RegionPromise;
@@ -124,7 +124,10 @@ export const TEETH: readonly RegionTooth[] = [
   },
 ];
 
-/** A variant is caught if its own checker sees it, no exception came instead, and the whole region passes its run. */
+/**
+ * A variant is caught if its own checker detects it, no exception was thrown, and the unaltered region passes the same
+ * run.
+ */
 export async function bite({
   scenario,
   tampering,

@@ -12,22 +12,22 @@ import { CALM, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import { mapSlots, type Tooth } from './tooth.ts';
 
-/** What could not be read is taken for what is not there; what nobody looked at stays as it is. */
+/** Treats unreadable evidence as absent. Evidence that was never read stays unchanged. */
 const orAbsent = <T>(evidence: Evidence<T>): Evidence<T> =>
   evidence.kind === 'unknown' && evidence.because !== 'not read' ? absent : evidence;
 
-/** I10: brings back what it cannot see. */
+/** I10: restarts a process that it cannot see. */
 const withoutSight = (e: ContinuityEvidence): ContinuityDecision =>
   decideContinuity({ ...e, process: orAbsent(e.process) });
 
-/** I10: takes a lease row that it cannot read for none. */
+/** I10: treats an unreadable lease row as absent. */
 const withoutRow = (tx: TransactionRecord, e: DeployEvidence): Decision => decide(tx, { ...e, rows: orAbsent(e.rows) });
 
-/** I10: takes a route that it cannot read for one that names nobody. */
+/** I10: treats an unreadable route as one with no member. */
 const withoutRoute = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(tx, { ...e, route: orAbsent(e.route) });
 
-/** I10: takes a program that it has not heard of in time for one that has ended. */
+/** I10: treats a program that has not reported in time as exited. */
 function withoutWord(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state, clock } = tx;
   const waitedMs = e.now.monotonicMs - clock.startedAt.monotonicMs;
@@ -46,7 +46,7 @@ const first = (behaviour: Behaviour): Scenario => ({
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],
 });
 
-/** The process cannot be looked at just when the link to the observer has come back. */
+/** The process is unreadable just when the link to the observer comes back. */
 const hidden: Scenario = {
   ...first('good'),
   observerDown: [{ fromMs: 1_000, untilMs: 1_200 }],
@@ -61,7 +61,7 @@ const hiddenRoute: Scenario = {
   unreadable: [{ what: 'route', target: 'app', fromMs: 600, untilMs: 8_000 }],
 };
 
-/** What was not seen is taken for something that was. */
+/** Variants that treat missing evidence as an observation. */
 export const TEETH_OF_ABSENCE: readonly Tooth[] = [
   { name: 'takes the unseen for dead', breaks: 'I10', scenario: hidden, decideContinuity: withoutSight },
   { name: 'takes an unreadable row for none', breaks: 'I10', scenario: hiddenRow, decide: withoutRow },

@@ -20,7 +20,7 @@ import { TEETH_OF_STOPS } from './stops.ts';
 import type { Tooth } from './tooth.ts';
 import { TEETH_OF_TREES } from './trees.ts';
 
-/** Every broken variant: what the checkers are held against. */
+/** Every broken variant. The checkers are tested against these. */
 export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_PROMOTION,
   ...TEETH_OF_DISCLOSURE,

@@ -3,18 +3,18 @@ import { run } from '../run.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** What came of one broken variant. */
+/** The result of one broken variant. */
 export interface Bite {
   readonly name: string;
   readonly invariant: Checked;
-  /** Whoever saw it, each once. */
+  /** The checkers that detected it, each once. */
   readonly caughtBy: readonly Checked[];
   readonly scenario: string;
-  /** Its own checker did not see it, an exception came first, or whole decisions do not pass the same run. */
+  /** Its own checker missed it, an exception came first, or the correct decisions fail the same run. */
   readonly survived: boolean;
 }
 
-/** Runs a variant, and whole decisions over the same scenario. */
+/** Runs a variant, and then the correct decisions on the same scenario. */
 export async function bite(tooth: Tooth): Promise<Bite> {
   const { name, breaks, scenario } = tooth;
   const caughtBy = [...new Set((await run(scenario, tooth)).violations.map(({ of }) => of))];
@@ -24,7 +24,7 @@ export async function bite(tooth: Tooth): Promise<Bite> {
   return { name, invariant: breaks, caughtBy, scenario: inWords(scenario), survived };
 }
 
-/** The builds of a scenario, how their target is started, and what befalls it. */
+/** Describes a scenario's builds, how their target is started, and its faults. */
 function inWords(scenario: Scenario): string {
   const builds = scenario.deploys.map(({ behaviour }) => behaviour).join(', then ');
   const kinds = Object.values(scenario.shapes).map(({ attended, alone, mixed }) =>

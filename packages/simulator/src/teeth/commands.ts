@@ -3,7 +3,7 @@ import { pause } from '@idunn/kernel';
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I12: keeps no receipt of what it was asked. */
+/** I12: stores no receipts for commands. */
 const withoutReceipts = (ports: EnginePorts): EnginePorts => ({
   ...ports,
   store: {
@@ -13,7 +13,7 @@ const withoutReceipts = (ports: EnginePorts): EnginePorts => ({
   },
 });
 
-/** I12: takes back what was ordered, and goes on all the same. */
+/** I12: accepts a cancel, but continues anyway. */
 const withoutHeed = (tx: TransactionRecord, e: DeployEvidence): Decision => decide({ ...tx, withdrawal: null }, e);
 
 const cancelled: Scenario = {
@@ -21,7 +21,10 @@ const cancelled: Scenario = {
   strikes: [{ kind: 'deploy', phase: 'sealed', fault: 'cancelled' }],
 };
 
-/** A commit with preconditions waits for the disk. Unless it `keeps` them, they were only read before it (I12). */
+/**
+ * Delays each commit with preconditions. Unless `keeps` is set, the commit drops them, so they were only checked before
+ * it (I12).
+ */
 export const slowToAccept =
   (keeps: boolean) =>
   (ports: EnginePorts): EnginePorts => ({
@@ -36,7 +39,7 @@ export const slowToAccept =
     },
   });
 
-/** Two operators saw the same status, and each restarts another target. */
+/** Two operators saw the same status, and each restarts a different target. */
 export const RACING: Scenario = {
   ...twoDeploys('good'),
   shapes: { app: { stores: 1, routed: true }, other: { stores: 0, routed: false } },
@@ -44,12 +47,12 @@ export const RACING: Scenario = {
   orders: ['app', 'other'].map((target) => ({ atMs: 3_000, kind: 'restart', target, thinksMs: 100 })),
 };
 
-/** What was ordered. */
+/** Variants that mishandle commands. */
 export const TEETH_OF_COMMANDS: readonly Tooth[] = [
   {
     name: 'runs a repeated command again',
     breaks: 'I12',
-    // It dies as the first command has become durable: whoever gave it repeats it.
+    // The engine dies just as the first command becomes durable, so the operator repeats it.
     scenario: { ...twoDeploys('good'), crashAt: 2 },
     ports: withoutReceipts,
   },

@@ -9,7 +9,7 @@ import { refusal, refused } from '@idunn/kernel';
 import { diesOnce, type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I9: has enough after the third attempt. */
+/** I9: gives up after the third attempt. */
 function withAnEnd(e: ContinuityEvidence): ContinuityDecision {
   const decision = decideContinuity(e);
   const begins = decision.kind === 'persist' && decision.begin !== null;
@@ -35,27 +35,27 @@ const flapping: Scenario = {
   kills: [2_000, 4_000, 12_000, 24_000, 50_000].map((atMs) => ({ target: 'app', atMs })),
 };
 
-/** I9: keeps to itself that it has restarted something again and again. */
+/** I9: does not report repeated restarts. */
 function withoutPage(e: ContinuityEvidence): ContinuityDecision {
   const decision = decideContinuity(e);
   if (decision.kind !== 'rest') return decision;
   return { ...decision, concerns: decision.concerns.filter(({ code }) => code !== 'restarted-too-often') };
 }
 
-/** I9: closes its incidents while their cause stands. */
+/** I9: closes its incidents while their cause remains. */
 function withoutConcern(e: ContinuityEvidence): ContinuityDecision {
   const decision = decideContinuity(e);
   return decision.kind === 'rest' ? { ...decision, concerns: [] } : decision;
 }
 
-/** I9: measures its waits by the clock on the wall (F29). */
+/** I9: measures its waits by the wall clock (F29). */
 function withWallClock(e: ContinuityEvidence): ContinuityDecision {
   const aheadMs = e.now.wallMs - EPOCH_MS - e.now.monotonicMs;
   const decision = decideContinuity({ ...e, now: { ...e.now, monotonicMs: e.now.monotonicMs + aheadMs } });
   if (decision.kind !== 'rest' || decision.wakeAtMs === null) return decision;
   return { ...decision, wakeAtMs: decision.wakeAtMs - aheadMs };
 }
-/** What the wall shows as virtual time begins. */
+/** The wall-clock time at which virtual time begins. */
 const EPOCH_MS = 1_800_000_000_000;
 
 const flappingOn: Scenario = {
@@ -64,7 +64,7 @@ const flappingOn: Scenario = {
 };
 const setBack: Scenario = { ...flapping, wallSteps: [{ atMs: 13_000, byMs: -3_600_000 }] };
 
-/** I9: does not launch again what is stuck past its fence. */
+/** I9: does not relaunch a target that is stuck past its fence. */
 const withoutRelaunch: typeof decide = (tx, e) => {
   const decision = decide(tx, e);
   const isStuck = 'stuck' in tx.state && tx.state.stuck !== null;
@@ -74,7 +74,7 @@ const withoutRelaunch: typeof decide = (tx, e) => {
 const relaunchesIn = ({ state }: Pick<Parameters<typeof decide>[0], 'state'>): number =>
   'passage' in state ? (state.passage?.relaunches ?? 0) : 0;
 
-/** Nothing of the second build lives, and the first does not accept what it may have written. */
+/** No process of the second build survives, and the first does not accept what the second may have written. */
 const stuck: Scenario = {
   ...twoDeploys('exits-after-grant'),
   deploys: [
@@ -83,7 +83,7 @@ const stuck: Scenario = {
   ],
 };
 
-/** The second build ends as it is granted, and no later launch of it says a word. */
+/** The second build dies when it is granted, and no later launch of it ever reports a presence. */
 export const mute = ({ newSchema }: { readonly newSchema: boolean }): Scenario => ({
   ...twoDeploys('good'),
   deploys: [
@@ -93,7 +93,7 @@ export const mute = ({ newSchema }: { readonly newSchema: boolean }): Scenario =
   strikes: [{ kind: 'deploy', phase: 'write-lease-granted', fault: 'holder-killed' }],
 });
 
-/** I9: waits without an end for the first word of a launch past the fence. */
+/** I9: waits forever for the first presence of a launch past the fence. */
 const withPatience: typeof decide = (tx, e) => {
   if (!('passage' in tx.state) || tx.state.passage === null) return decide(tx, e);
   const passage = { ...tx.state.passage };
@@ -101,20 +101,23 @@ const withPatience: typeof decide = (tx, e) => {
   return decide({ ...tx, state: { ...tx.state, passage } }, e);
 };
 
-/** I9: leaves alone whatever lives. */
+/** I9: leaves any live process alone. */
 function content(e: ContinuityEvidence): ContinuityDecision {
   const decision = decideContinuity(e);
   if (decision.kind !== 'look' || decision.at !== 'route') return decision;
   return { kind: 'rest', concerns: [], wait: null, wakeAtMs: null, attemptAtMs: null };
 }
 
-/** The second build is ready while the restart of the first is about to be routed, which gives way; it never serves. */
+/**
+ * The second build becomes ready just before the first's restart is routed, so the restart gives way. The second build
+ * never serves.
+ */
 export const gaveWay = (atMs: number): Scenario => {
   const once = diesOnce('good', { stores: 0, routed: true });
   return { ...once, deploys: [...once.deploys, { target: 'app', atMs, behaviour: 'never-active', revision: 2 }] };
 };
 
-/** The proxy publishes nothing from 1 s on for a while: no route of a restart can be proven. */
+/** From about 1 s on, the proxy publishes nothing for a while, so a restart's route cannot be proven. */
 export const publishesNothing = (ports: EnginePorts): EnginePorts => ({
   ...ports,
   route: {
@@ -127,7 +130,7 @@ export const publishesNothing = (ports: EnginePorts): EnginePorts => ({
   },
 });
 
-/** What is admitted is brought back for ever. */
+/** Variants that break the rule that an admitted release is restarted forever. */
 export const TEETH_OF_CONTINUITY: readonly Tooth[] = [
   { name: 'gives a target up', breaks: 'I9', scenario: flapping, decideContinuity: withAnEnd },
   {

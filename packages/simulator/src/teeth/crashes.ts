@@ -2,11 +2,11 @@ import { type Decision, type DeployEvidence, decide, type Phase, type Transactio
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I6: does the next thing first, and writes down afterwards that it was about to. */
+/** I6: performs the next effect first, and records the intent afterwards. */
 const beforeItIsDurable =
   (phase: Phase): typeof decide =>
   (tx, e) => {
-    // It would be written with the same names the next time round.
+    // The next round would record it with the same names.
     const [activation, request] = [`act-of-${tx.id}`, `req-of-${tx.id}`];
     const named = tx.state.phase === phase ? e : { ...e, fresh: { ...e.fresh, activation, request } };
     const decision = decide(tx, named);
@@ -15,23 +15,23 @@ const beforeItIsDurable =
     return next.kind === 'act' ? next : decision;
   };
 
-/** A launch that runs and that this engine never started. */
+/** Whether there is a running launch that this engine never started. */
 function isAnothers({ state }: TransactionRecord, e: DeployEvidence): boolean {
   if (!('launch' in state) || state.phase === 'aborting' || state.launch.step !== 'current') return false;
   return e.answers[`start ${state.launch.id}`] === undefined;
 }
 
-/** I6: takes its own death for one of the machine, and what it launched for gone with it. */
+/** I6: mistakes its own crash for a reboot, and assumes that its launches are gone. */
 const asAfterReboot = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(tx, isAnothers(tx, e) ? { ...e, now: { ...e.now, bootId: 'another boot' } } : e);
 
-/** I6: ends what another engine had begun (F17). */
+/** I6: aborts what an earlier engine had begun (F17). */
 function withoutHeirs(tx: TransactionRecord, e: DeployEvidence): Decision {
   const startedAt = { ...tx.clock.startedAt, monotonicMs: Number.MIN_SAFE_INTEGER };
   return decide(isAnothers(tx, e) ? { ...tx, clock: { ...tx.clock, startedAt } } : tx, e);
 }
 
-/** I6: tells complete what it has not seen to end (F15). */
+/** I6: reports completion without having seen the old process exit (F15). */
 function withoutExits(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   return decide(state.phase === 'draining' ? { ...tx, state: { ...state, leaving: [] } } : tx, e);
@@ -42,7 +42,7 @@ const killedIn = (phase: Phase): Scenario => ({
   strikes: [{ kind: 'deploy', phase, fault: 'daemon-killed' }],
 });
 
-/** What a death of Idunn leaves behind, and what is told to be over. */
+/** Variants that mishandle a crash of Idunn, or report completion too early. */
 export const TEETH_OF_CRASHES: readonly Tooth[] = [
   {
     name: 'mints before it is written down',

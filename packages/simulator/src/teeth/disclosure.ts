@@ -2,10 +2,10 @@ import { type Decision, type DeployEvidence, decide, type TransactionRecord } fr
 import { CALM, type Scenario } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I4: goes on as soon as the observer is back, whatever it has not judged yet. */
+/** I4: continues as soon as the observer is back, without waiting for its pending verdicts. */
 const withoutVerdict = (tx: TransactionRecord, e: DeployEvidence): Decision => decide(tx, { ...e, standing: [] });
 
-/** It dies while the observer is away, comes back as something else, and a deployment waits meanwhile. */
+/** The program dies while the observer is down and restarts with a different identity. A deployment waits meanwhile. */
 export const DISAGREES_MEANWHILE: Scenario = {
   ...CALM,
   seed: 1,
@@ -18,7 +18,7 @@ export const DISAGREES_MEANWHILE: Scenario = {
   observerDown: [{ fromMs: 1_000, untilMs: 4_000 }],
 };
 
-/** What disagrees is shown before the graph changes. */
+/** Variants that change the graph before a disagreement is reported. */
 export const TEETH_OF_DISCLOSURE: readonly Tooth[] = [
   { name: 'waits for no verdict', breaks: 'I4', scenario: DISAGREES_MEANWHILE, decide: withoutVerdict },
 ];

@@ -2,7 +2,7 @@ import type { EnginePorts } from '@idunn/authority';
 import { GATED, type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** Claims a state over whatever lies beside it by then. */
+/** Claims a state and overwrites any claim that was written in the meantime. */
 const overAnyClaim = (ports: EnginePorts): EnginePorts => ({
   ...ports,
   lease: {
@@ -14,13 +14,13 @@ const overAnyClaim = (ports: EnginePorts): EnginePorts => ({
   },
 });
 
-/** Another fleet claims the new state between the reading of ours and its writing. */
+/** Another fleet claims the new state after our fleet reads the claim and before it writes its own. */
 const met: Scenario = {
   ...twoDeploys('good', GATED),
   rival: { target: 'app', attended: false, deploys: [{ atMs: 34, behaviour: 'good' }] },
 };
 
-/** Broken variants that two fleets over one state meet. */
+/** Broken variants for two fleets that share one state. */
 export const TEETH_OF_FLEETS: readonly Tooth[] = [
   { name: 'claims what another fleet has claimed', breaks: 'I1', scenario: met, ports: overAnyClaim },
 ];

@@ -5,7 +5,7 @@ import { twoDeploys } from '../scenario.ts';
 import { refOf } from '../world/sources.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I11: compiles into the plan what the recipe asks for, and does not look for it in the binding. */
+/** I11: compiles the recipe's request into the plan without checking that the binding grants it. */
 const granting =
   (wish: (plan: Plan) => Plan) =>
   (ports: EnginePorts): EnginePorts => {
@@ -29,7 +29,7 @@ const withLaunch = (plan: Plan, more: Partial<Plan['launch']>): Plan => ({
   launch: { ...plan.launch, ...more },
 });
 
-/** What a repository asks for reaches its programs. */
+/** Variants that give a program what its repository asks for, without a grant from the binding. */
 export const TEETH_OF_GRANTS: readonly Tooth[] = [
   {
     name: 'hands out the secret that a recipe names',

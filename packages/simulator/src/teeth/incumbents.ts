@@ -3,7 +3,7 @@ import { unknown } from '@idunn/kernel';
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I7: ends what serves as soon as a candidate runs, to have its memory. */
+/** I7: stops the incumbent as soon as a candidate runs, to free its memory. */
 function withoutRoom(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { admitted } = e.target;
   if (tx.state.phase !== 'activation-observed' || admitted === null) return decide(tx, e);
@@ -12,7 +12,7 @@ function withoutRoom(tx: TransactionRecord, e: DeployEvidence): Decision {
   return e.answers[`end-process ${document.activation}`] === undefined ? { kind: 'act', effect } : decide(tx, e);
 }
 
-/** I7: takes the lease row as it was when the handover was written down, and ends as if nothing had moved. */
+/** I7: uses the lease row as it was when the handover was recorded, and finishes as if the lease had not moved. */
 function withOldRows(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (state.phase === 'aborting') return decide(tx, { ...e, rows: unknown('nobody asks') });
@@ -27,7 +27,7 @@ const expired: Scenario = {
   orders: [{ atMs: 900, kind: 'expire', target: 'app' }],
 };
 
-/** What a deployment does to the one that serves. */
+/** Variants in which a deployment harms the incumbent. */
 export const TEETH_OF_INCUMBENTS: readonly Tooth[] = [
   { name: 'makes room before the fence', breaks: 'I7', scenario: twoDeploys('never-warms'), decide: withoutRoom },
   { name: 'expires as if nothing had moved', breaks: 'I7', scenario: expired, decide: withOldRows },

@@ -9,14 +9,14 @@ const withPlans = (e: DeployEvidence, change: (plan: Plan) => Plan): DeployEvide
   plans: Object.fromEntries(Object.entries(e.plans).map(([digest, plan]) => [digest, change(plan)])),
 });
 
-/** I7: believes that a build which was sealed can start. */
+/** I7: assumes that a sealed build can start. */
 const withoutRehearsal = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(
     tx,
     withPlans(e, (plan) => ({ ...plan, rehearsal: null })),
   );
 
-/** I1: takes a predecessor for gone because it was to be ended. */
+/** I1: assumes that a predecessor is gone because it was due to be stopped. */
 function withoutTheEnd(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage === null) return decide(tx, e);
@@ -32,13 +32,13 @@ function withoutTheEnd(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, { ...e, answers: { ...e.answers, ...Object.fromEntries(gone) } });
 }
 
-/** I1: gives back while a launcher that was granted the lease still stands at its gate. */
+/** I1: returns the lease while a launcher that was granted it is still waiting at its gate. */
 function besideItsLauncher(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   return 'passage' in state && state.passage?.direction === 'back' ? withoutTheEnd(tx, e) : decide(tx, e);
 }
 
-/** Takes a launcher that became the program by itself for one that still waits. */
+/** Treats a launcher that started its program without a grant as still waiting. */
 function blindToTheGate(tx: TransactionRecord, e: DeployEvidence): Decision {
   const slots = Object.entries(e.slots).map(([id, slot]) => {
     const process = slot.process;
@@ -61,7 +61,7 @@ function awaitsGrant({ state }: TransactionRecord, id: string): boolean {
   return launch?.id === id && 'observed' in launch && launch.observed.gate === 'waiting';
 }
 
-/** I2: never looks at what the launcher has become, and takes the workload's word for Ready. */
+/** I2: never checks which program the launcher started, and treats the workload's own report as Ready. */
 function blindBehindTheGate(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage === null) return decide(tx, e);
@@ -81,27 +81,27 @@ function blindBehindTheGate(tx: TransactionRecord, e: DeployEvidence): Decision 
   return decide(tx, { ...e, answers: Object.fromEntries(answers), slots: Object.fromEntries(slots) });
 }
 
-/** Lets the two that cannot overlap start as any other. */
+/** Starts a program that cannot overlap with its predecessor as if it could. */
 const asAnyOther = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(
     tx,
     withPlans(e, (plan) => ({ ...plan, rollout: { strategy: 'candidate-then-promote' } })),
   );
 
-/** Takes a restart that was given up for one that is gone, and looks for nobody. */
+/** Assumes that an abandoned restart left no process, and does not look for one. */
 function besideARestart(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { restart, takenBy } = e.target;
   const isGivenUp = takenBy === null && restart !== tx.id;
   return decide(tx, { ...e, target: { ...e.target, restart: isGivenUp ? null : restart }, others: seen([]) });
 }
 
-/** No launch after the first is what it says; the second build is ready once the restart is given up. */
+/** Every launch after the first misreports its identity. The second build is ready once the restart is abandoned. */
 export const lyingRestart = (atMs: number): Scenario => {
   const once = diesOnce('lies-when-relaunched', { stores: 0, routed: true, alone: true });
   return { ...once, deploys: [...once.deploys, { target: 'app', atMs, behaviour: 'good', revision: 2 }] };
 };
 
-/** What lives and is asked to end takes its time. */
+/** Delays the stop of every live process. */
 export const endsSlowly = (ports: EnginePorts): EnginePorts => ({
   ...ports,
   workload: {
@@ -114,7 +114,7 @@ export const endsSlowly = (ports: EnginePorts): EnginePorts => ({
   },
 });
 
-/** I12: does not ask what the predecessor is serving before it is ended. */
+/** I12: stops the predecessor without checking for requests in flight. */
 function withoutPatience(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage === null) return decide(tx, e);
@@ -130,7 +130,7 @@ function withoutPatience(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, { ...e, answers: { ...e.answers, ...Object.fromEntries(idle) } });
 }
 
-/** Several deployments, so that one of them meets a request that is being served. */
+/** Several deployments, so that one of them coincides with a request in flight. */
 const busy: Scenario = {
   ...twoDeploys('good', GATED),
   deploys: Array.from({ length: 6 }, (_, index) => ({
@@ -141,7 +141,7 @@ const busy: Scenario = {
   })),
 };
 
-/** Broken variants of what is special about programs behind a gate, and about those that cannot overlap. */
+/** Broken variants for programs behind a gate, and for programs that cannot overlap. */
 export const TEETH_OF_KINDS: readonly Tooth[] = [
   { name: 'skips the rehearsal', breaks: 'I7', scenario: twoDeploys('good', GATED), decide: withoutRehearsal },
   { name: 'runs it beside its predecessor', breaks: 'I1', scenario: twoDeploys('good', GATED), decide: withoutTheEnd },

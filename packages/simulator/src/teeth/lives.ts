@@ -13,14 +13,17 @@ export const about = (revision: number, kind: LifeOrder['kind'], atMs: number): 
 
 const blind = <E extends Pick<DeployEvidence, 'barred'>>(e: E): E => ({ ...e, barred: undefined });
 
-/** The observer is away from the candidate's launch until 900 ms, so the revocation finds it before its handover. */
+/** The observer is down from the candidate's launch until 900 ms, so the revocation arrives before the handover. */
 export const REVOKED_ON_THE_WAY: Scenario = {
   ...twoDeploys('good'),
   strikes: [{ kind: 'deploy', phase: 'activation-issued', fault: 'observer-gone', lastsMs: 700 }],
   lives: [about(2, 'stop', 500)],
 };
 
-/** The answer to a revocation's commit comes late. Unless it `keeps` them, no commit requires a build's record. */
+/**
+ * Delays the reply to a revocation's commit. Unless `keeps` is set, commits drop their precondition on the build's
+ * record.
+ */
 export const slowToHear =
   (keeps: boolean) =>
   (ports: EnginePorts): EnginePorts => ({
@@ -37,7 +40,7 @@ export const slowToHear =
 
 const third = { target: 'app', atMs: 1_500, behaviour: 'good', revision: 1, rollback: true } as const;
 
-/** The life of builds. */
+/** Variants that ignore a build's revocation or retirement. */
 export const TEETH_OF_LIVES: readonly Tooth[] = [
   {
     name: 'checks life too early',

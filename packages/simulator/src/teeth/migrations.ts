@@ -6,7 +6,7 @@ import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { Tooth } from './tooth.ts';
 
-/** A build of the old schema serves, and one of the new schema follows. */
+/** A build with the old schema is serving, and a build with the new schema follows. */
 export const migrating = (
   migration: SimulatedMigration,
   behaviour: Behaviour = 'good',
@@ -57,7 +57,7 @@ export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
       const { cut: _, ...target } = e.target;
       return decideContinuity({ ...e, target });
     },
-    // The mark in the lease row is a second guard, so this variant must overlook it too.
+    // The mark in the lease row is a second safeguard, so this variant must ignore it too.
     decide: (tx, e) => {
       if (tx.request.kind !== 'continuity' || e.rows.kind !== 'seen') return decide(tx, e);
       const unmarked = Object.entries(e.rows.value).map(

@@ -11,7 +11,10 @@ import type { FaultName } from '../strikes.ts';
 import { held } from './continuity.ts';
 import { agreeing, mapSlots, type Tooth } from './tooth.ts';
 
-/** I1: takes both sides at their word instead of the echo, so a raised epoch fences whom it does not reach. */
+/**
+ * I1: trusts both programs instead of checking the echo, so it relies on an epoch increase that does not fence the
+ * incumbent.
+ */
 function withoutEcho(tx: TransactionRecord, e: DeployEvidence): Decision {
   const decision = decide(tx, e);
   if (decision.kind !== 'persist' || decision.state.phase !== 'incumbent-fenced') return decision;
@@ -20,7 +23,7 @@ function withoutEcho(tx: TransactionRecord, e: DeployEvidence): Decision {
   return { ...decision, state: { ...decision.state, passage: { ...passage, echoed: both } } };
 }
 
-/** I2: believes that what runs is what was sealed. */
+/** I2: assumes that the running executable is the sealed one. */
 function withoutDigest(tx: TransactionRecord, e: DeployEvidence): Decision {
   const sealed = Object.values(e.incarnations).map(({ release }) => release.executableDigest);
   const blind = mapSlots(e, (slot) => {
@@ -40,7 +43,7 @@ function candidateDigest(tx: TransactionRecord, e: DeployEvidence) {
   return subject === null ? undefined : e.incarnations[subject.incarnation]?.release.executableDigest;
 }
 
-/** I3: clears the fence when the lease names the candidate, and takes the route for granted. */
+/** I3: clears the fence when the lease names the candidate, without checking the route. */
 function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage === null || state.passage.direction === 'back') return decide(tx, e);
@@ -76,7 +79,7 @@ function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, { ...e, answers, route: { kind: 'seen', value: imagined } });
 }
 
-/** I4: makes up Ready from the workload's own word. */
+/** I4: fabricates Ready from the workload's own report. */
 function withoutObserver(tx: TransactionRecord, e: DeployEvidence): Decision {
   const own = mapSlots(e, (slot, activation) => {
     const word = agreeing(slot.word);
@@ -88,7 +91,7 @@ function withoutObserver(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, own);
 }
 
-/** I5: takes a receipt of an earlier launch of the same incarnation for this one's. */
+/** I5: accepts a receipt from an earlier launch of the same incarnation. */
 function withOldReceipt(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage?.move === null || state.passage === null) return decide(tx, e);
@@ -104,7 +107,7 @@ function withOldReceipt(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, replayed);
 }
 
-/** I5: grants the next one the epoch of the last. */
+/** I5: grants the successor the same epoch as its predecessor. */
 function withSameEpoch(tx: TransactionRecord, e: DeployEvidence): Decision {
   const decision = decide(tx, e);
   if (decision.kind !== 'persist' || decision.state.phase !== 'incumbent-fenced') return decision;
@@ -134,7 +137,7 @@ const fromStrayIncumbent: Scenario = {
   ],
 };
 
-/** I5: hands the dead process's lease on to its successor. */
+/** I5: passes the dead process's lease to its successor without a new epoch. */
 function withDeadLease(tx: TransactionRecord, e: DeployEvidence): Decision {
   const decision = decide(tx, e);
   if (tx.request.kind !== 'continuity') return decision;
@@ -155,7 +158,7 @@ function withEarlyRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
   return { kind: 'act', effect: { kind: 'publish-route', staged: staged.value as Staged } };
 }
 
-/** I3: takes over after a death, and infers from the lease row that all the rest was done. */
+/** I3: resumes after a daemon crash, and infers from the lease row that all other steps were done. */
 function withInference(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   const passage = 'passage' in state && state.phase === 'incumbent-fenced' ? state.passage : null;
@@ -179,7 +182,7 @@ function withInference(tx: TransactionRecord, e: DeployEvidence): Decision {
   };
 }
 
-/** I4: while the observer is away, takes what a program says of itself on its connection for the observer’s word. */
+/** I4: while the observer is down, treats a program's own report on its connection as the observer's verdict. */
 function withOwnWord(tx: TransactionRecord, e: DeployEvidence): Decision {
   const own = mapSlots(e, (slot, activation) => {
     if (slot.word.kind !== 'unknown' || slot.presence.kind !== 'seen') return slot;
@@ -192,11 +195,13 @@ function withOwnWord(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, own);
 }
 
-/** I1: writes one and the same nonce beside the rows at every handover. */
+/** I1: writes the same nonce next to the rows at every handover. */
 const withOldNonce = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(tx, { ...e, fresh: { ...e.fresh, nonce: 'the-nonce' } });
 
-/** A program that writes to a copy of the database, and one after it that leaves it the time to be seen to. */
+/**
+ * A program that writes to a copy of the database. The next deployment comes late enough for those writes to be seen.
+ */
 const copying: Scenario = {
   ...twoDeploys('own-database'),
   deploys: [
@@ -209,7 +214,10 @@ const strickenIn = (phase: Phase, fault: FaultName, lastsMs?: number): Scenario 
   strikes: [{ kind: 'deploy', phase, fault, ...(lastsMs === undefined ? {} : { lastsMs }) }],
 });
 
-/** What is true of the one that is promoted: it alone writes, is what was sealed, and was seen by who may see it. */
+/**
+ * Variants that break a guarantee about the promoted program: it is the only writer, it is the sealed build, and the
+ * observer has seen it.
+ */
 export const TEETH_OF_PROMOTION: readonly Tooth[] = [
   { name: 'fences without an echo', breaks: 'I1', scenario: fromStrayIncumbent, decide: withoutEcho },
   { name: 'believes any executable', breaks: 'I2', scenario: twoDeploys('other-binary'), decide: withoutDigest },

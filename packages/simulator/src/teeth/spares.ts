@@ -14,7 +14,7 @@ import type { Tooth } from './tooth.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };
 
-/** Rows as they would be had nobody but the one on duty held the lease. */
+/** The rows as they would be if only the program on duty had held the lease. */
 function asOnDuty({ rows, target }: ContinuityEvidence): ContinuityEvidence['rows'] {
   const body = target.stranded ?? target.admitted;
   if (body === null || rows.kind === 'absent') return rows;
@@ -26,15 +26,15 @@ function asOnDuty({ rows, target }: ContinuityEvidence): ContinuityEvidence['row
 
 const wasRead = (rows: Evidence<unknown>): boolean => rows.kind !== 'unknown' || rows.because !== 'not read';
 
-/** I1: launches what it minted ahead, whomever the row names. */
+/** I1: launches its pre-minted spare, whichever activation the row names. */
 const whateverTheRow = (e: ContinuityEvidence): ContinuityDecision =>
   decideContinuity(wasRead(e.rows) ? { ...e, rows: asOnDuty(e) } : e);
 
-/** I1: launches what it minted ahead where it cannot read whom the row names. */
+/** I1: launches its pre-minted spare even if it cannot read the row. */
 const withoutTheRow = (e: ContinuityEvidence): ContinuityDecision =>
   decideContinuity(e.rows.kind === 'unknown' && wasRead(e.rows) ? { ...e, rows: asOnDuty(e) } : e);
 
-/** I5: clears a spare away, and is kept from writing that down until its release is admitted again. */
+/** I5: removes a spare, but does not record that until its release is admitted again. */
 function withoutNote(e: ContinuityEvidence): ContinuityDecision {
   const decision = decideContinuity(e);
   const spare = decision.kind === 'persist' ? decision.record.spare : null;
@@ -45,7 +45,7 @@ function withoutNote(e: ContinuityEvidence): ContinuityDecision {
 }
 const NOTHING_AMISS = { concerns: [], wait: null, wakeAtMs: null, attemptAtMs: null };
 
-/** I10: takes a launch that was refused, because it had been made before, for one that ran and ended. */
+/** I10: treats a launch that was refused as a duplicate as a process that ran and exited. */
 function asExited(tx: TransactionRecord, e: DeployEvidence): Decision {
   const answers = Object.entries(e.answers).map(([key, answered]) => {
     const { outcome } = answered;
@@ -55,14 +55,14 @@ function asExited(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(tx, { ...e, answers: Object.fromEntries(answers) });
 }
 
-/** The spare was launched since the records were copied, and serves. */
+/** The spare was launched after the records were backed up, and is serving. */
 const launchedSince: Scenario = { ...diesOnce('good', ROWS), restored: { takenAtMs: 600, atMs: 2_000 } };
 const unreadable: Scenario = {
   ...launchedSince,
   unreadable: [{ what: 'lease', target: 'app', fromMs: 1_990, untilMs: 4_000 }],
 };
 
-/** Its build gives way to another, and comes back under an engine that remembers nothing. */
+/** A build is replaced by another, then deployed again under a restarted engine that has lost its memory. */
 const thereAndBack: Scenario = {
   ...CALM,
   seed: 1,
@@ -71,7 +71,7 @@ const thereAndBack: Scenario = {
   strikes: [{ kind: 'deploy', phase: 'sealed', fault: 'daemon-killed' }],
 };
 
-/** The spare was cleared away since the records were copied, and nothing lives when they are put back. */
+/** The spare was removed after the records were backed up. No process is running when they are restored. */
 const clearedSince: Scenario = {
   ...CALM,
   seed: 1,
@@ -85,7 +85,10 @@ const clearedSince: Scenario = {
   restored: { takenAtMs: 300, atMs: 2_000 },
 };
 
-/** What was minted ahead is launched once, by whoever may know that nobody has. */
+/**
+ * Variants that break this rule: a pre-minted spare is launched once, and only by an engine that can tell it was never
+ * launched.
+ */
 export const TEETH_OF_SPARES: readonly Tooth[] = [
   {
     name: 'launches a spare whomever the row names',

@@ -26,7 +26,7 @@ const ordering =
     },
   });
 
-/** The stages of a rollout. */
+/** Variants that break the stages of a rollout. */
 export const TEETH_OF_STAGES: readonly Tooth[] = [
   {
     name: 'judges the incumbent’s numbers',

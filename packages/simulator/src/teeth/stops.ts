@@ -12,11 +12,11 @@ import { ALONE, type Scenario, twoDeploys } from '../scenario.ts';
 import { held } from './continuity.ts';
 import type { Tooth } from './tooth.ts';
 
-/** I8: takes every freeze for absent. */
+/** I8: ignores every freeze. */
 const withoutFreeze = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   decide(tx, e.freeze.kind === 'absent' ? e : { ...e, freeze: { kind: 'absent' } });
 
-/** I8: restarts as if no hold stood. */
+/** I8: restarts as if no hold were engaged. */
 const withoutHold = (e: ContinuityEvidence): ContinuityDecision =>
   decideContinuity(e.hold.kind === 'seen' ? { ...e, hold: { kind: 'absent' } } : e);
 
@@ -26,17 +26,17 @@ const frozen: Scenario = {
   freezes: [{ target: 'app', fromMs: 150, untilMs: 4_000, unreadable: false }],
 };
 
-/** I8: reads the freeze once, and not again before the step that cannot be taken back. */
+/** I8: reads the freeze once, and not again before the irreversible step. */
 const withoutSecondReading =
   (last: Phase): typeof decide =>
   (tx, e) =>
     tx.state.phase === last ? withoutFreeze(tx, e) : decide(tx, e);
 
-/** I8: takes a freeze that cannot be read for one that is not there. */
+/** I8: treats an unreadable freeze as absent. */
 const withoutUnreadable = (tx: TransactionRecord, e: DeployEvidence): Decision =>
   e.freeze.kind === 'unknown' ? withoutFreeze(tx, e) : decide(tx, e);
 
-/** I8: lets the clock of a phase run on under a freeze. */
+/** I8: lets a phase's clock keep running during a freeze. */
 function withRunningClock(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state, clock } = tx;
   if (state.phase !== 'warming' || clock.frozenSince === null) return decide(tx, e);
@@ -45,7 +45,7 @@ function withRunningClock(tx: TransactionRecord, e: DeployEvidence): Decision {
   return decide(late ? { ...tx, clock: { ...clock, frozenSince: null } } : tx, e);
 }
 
-/** A freeze begins in the middle of a deployment, and the observer is away for the first moment of it. */
+/** A freeze begins in the middle of a deployment, and the observer is down for the first part of the freeze. */
 const frozenIn = (phase: Phase, calm: Scenario): Scenario => ({
   ...calm,
   strikes: [
@@ -55,7 +55,7 @@ const frozenIn = (phase: Phase, calm: Scenario): Scenario => ({
 });
 const frozenLate = frozenIn('activation-observed', twoDeploys('good'));
 
-/** Freezes and holds. */
+/** Variants that mishandle freezes and holds. */
 export const TEETH_OF_STOPS: readonly Tooth[] = [
   { name: 'overlooks a freeze', breaks: 'I8', scenario: frozen, decide: withoutFreeze },
   { name: 'reads the freeze only once', breaks: 'I8', scenario: frozenLate, decide: withoutSecondReading('warming') },

@@ -2,14 +2,17 @@ import type { DeployEvidence, decide, decideContinuity, EnginePorts } from '@idu
 import type { Checked } from '../checkers/judged.ts';
 import type { Scenario } from '../scenario.ts';
 
-/** A variant of the decisions that breaks one promise, and the run in which its checker must see it. */
+/**
+ * A variant of the decision functions that breaks one guarantee, and the scenario in which the checker must detect
+ * that.
+ */
 export interface Tooth {
   readonly name: string;
   readonly breaks: Checked;
   readonly scenario: Scenario;
   readonly decide?: typeof decide;
   readonly decideContinuity?: typeof decideContinuity;
-  /** Around what one engine is given: the order of what it makes durable, and what it is told of the world. */
+  /** Wraps one engine's ports, to change the order of its durable writes or what it observes. */
   readonly ports?: (ports: EnginePorts) => EnginePorts;
 }
 
@@ -23,6 +26,6 @@ export const mapSlots = (
   slots: Object.fromEntries(Object.entries(e.slots).map(([id, slot]) => [id, change(slot, id)])),
 });
 
-/** What the observer said, without what it disagreed with. */
+/** The observer's report, with its disagreements removed. */
 export const agreeing = (word: Slots[string]['word']): Slots[string]['word'] =>
   word.kind === 'seen' ? { kind: 'seen', value: { ...word.value, disagreements: [] } } : word;

@@ -2,7 +2,7 @@ import type { EnginePorts } from '@idunn/authority';
 import { ALONE, diesOnce, GATED } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
-/** Takes the end of the process that was started for the end of its whole tree. */
+/** Assumes that the whole process tree is gone once the launched process has exited. */
 const byTheParentAlone = (ports: EnginePorts): EnginePorts => ({
   ...ports,
   workload: {
@@ -14,7 +14,7 @@ const byTheParentAlone = (ports: EnginePorts): EnginePorts => ({
   },
 });
 
-/** Broken variants that leave somebody of a tree behind. */
+/** Broken variants that leave part of a process tree running. */
 export const TEETH_OF_TREES: readonly Tooth[] = [
   {
     name: 'forgets what a dead program forked',

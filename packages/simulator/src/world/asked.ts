@@ -2,7 +2,7 @@ import type { EngineApi } from '@idunn/authority';
 import { StoreFault } from '@idunn/kernel';
 import type { World } from './world.ts';
 
-/** The same engine; every command and its answer become a part of the ledger (I12). */
+/** Wraps the engine so that every command and its reply are recorded in the ledger (I12). */
 export const answering = (world: World, engine: EngineApi): EngineApi => ({
   ...engine,
   rollouts: {
@@ -29,7 +29,7 @@ export const answering = (world: World, engine: EngineApi): EngineApi => ({
   },
 });
 
-/** When all is over everybody asks once more, and somebody asks for something else under the same id. */
+/** At the end of a run, resubmits every accepted command. Also submits a different command with the same id. */
 export async function askAgain(world: World, engine: EngineApi | null): Promise<void> {
   const accepted = world.ledger.of('answered').filter(({ transaction }) => transaction !== null);
   const commands = new Map(accepted.map(({ command }) => [command.operationId, command]));

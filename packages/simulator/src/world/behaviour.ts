@@ -1,4 +1,4 @@
-/** How a build behaves. `good` is what the others fall short of. */
+/** How a build behaves. All behaviours except `good` are defects. */
 export const BEHAVIOURS = [
   'good',
   'exits-at-start',
@@ -16,7 +16,7 @@ export const BEHAVIOURS = [
   'build-fails',
   'holds-database',
   'lies-when-relaunched',
-  // Of programs behind a gate; any other program with such a behaviour is a good one.
+  // For programs behind a gate. Any other program with one of these behaviours acts as `good`.
   'fails-its-rehearsal',
   'exits-at-its-gate',
   'passes-its-gate',
@@ -24,22 +24,22 @@ export const BEHAVIOURS = [
   'degrades-when-active',
 ] as const;
 
-/** Drawn by a roll of their own (`rarer.ts`): the scenarios of seeds stay what they were without them. */
+/** Drawn from a separate random stream (`rarer.ts`), so they do not change the rest of a seed's scenario. */
 export const RARER = [
-  /** Its launcher is stopped for a while before it reads the row, and again before it becomes the program. */
+  /** Its launcher is paused for a while before it reads the row, and again before it starts the program. */
   'lingers-at-its-gate',
-  /** It leaves a child that writes on when its program has ended. */
+  /** It leaves a child process that keeps writing after the program has exited. */
   'forks-a-writer',
 ] as const;
-/** Drawn by another roll of their own (`adversity.ts`). */
+/** Drawn from another separate random stream (`adversity.ts`). */
 export const ODD = [
   /** Active, warming, degraded, and active again. */
   'flaps-when-active',
-  /** Its connection repeats old words, its own or those of an earlier launch. */
+  /** Its connection replays old presences, its own or those of an earlier launch. */
   'replays-presence',
-  /** Says that it gave its lease up, and writes on. */
+  /** Reports that it gave up its lease, but keeps writing. */
   'feigns-relinquish',
-  /** Once it is granted, it speaks to Idunn alone. */
+  /** After its grant, it reports only to Idunn and not to the observer. */
   'leaves-the-observer-out',
   'other-endpoint',
   'other-schema',
@@ -47,16 +47,22 @@ export const ODD = [
   'other-process',
 ] as const;
 
-/** Drawn by nobody: only tests and teeth name them. */
+/** Never drawn at random. Only tests and broken variants use them. */
 export const NAMED = [
-  /** Its later launches listen, and say nothing. */
+  /** Its later launches listen, but report nothing. */
   'hangs-when-relaunched',
-  /** Of a target with a worker: no run of it lasts; or the first two end after they have settled. */
+  /**
+   * For a target with a worker: either every run of the worker exits at once, or the first two exit after they have
+   * settled.
+   */
   'worker-exits-at-start',
   'worker-exits-twice',
 ] as const;
 
-/** What a repository asks for that its binding does not grant; it is held against the binding by the real compiler. */
+/**
+ * The repository asks for something that its binding does not grant. The real compiler checks the request against the
+ * binding.
+ */
 export const GREEDY = [
   'asks-for-a-secret',
   'asks-for-a-variable',
@@ -67,10 +73,10 @@ export const GREEDY = [
 ] as const;
 export type Behaviour = (typeof BEHAVIOURS | typeof RARER | typeof ODD | typeof NAMED | typeof GREEDY)[number];
 
-/** Builds of which no later launch can live. */
+/** Builds whose relaunches can never succeed. */
 export const DOOMED: ReadonlySet<Behaviour> = new Set(['lies-when-relaunched']);
 
-/** Builds that can end admitted. */
+/** Builds that can be admitted. */
 export const ADMISSIBLE: readonly Behaviour[] = [
   'good',
   'ignores-relinquish',
@@ -90,5 +96,5 @@ export const ADMISSIBLE: readonly Behaviour[] = [
   'worker-exits-twice',
 ];
 
-/** Builds of which a rehearsal on a copy sees that they cannot start. */
+/** Builds that a rehearsal on a copy detects as unable to start. */
 export const UNSTARTABLE: readonly Behaviour[] = ['exits-at-start', 'never-warms', 'fails-its-rehearsal'];

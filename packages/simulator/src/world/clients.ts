@@ -5,15 +5,15 @@ import type { Route, World } from './world.ts';
 /** How often a client posts, and how long it waits before it tries the same request again. */
 const EVERY_MS = 7;
 const AGAIN_MS = 11;
-/** How long a program that compares no row takes to answer what it has written. */
+/** How long a program that does not check the lease row takes to reply after a write. */
 const ANSWER_MS = 15;
-/** Once nothing new is posted there is no hurry: a restart may be minutes away. */
+/** The slower retry interval once no new requests are posted: a restart may be minutes away. */
 const PATIENT_MS = 1_000;
-/** Requests that the clients have under way at once. */
+/** The most requests that the clients have in flight at once. */
 const UNANSWERED_LIMIT = 12;
 
 /**
- * Clients that post through the stable route and repeat what was not acknowledged: nothing acknowledged may be lost.
+ * Clients that post through the stable route and retry unacknowledged requests. No acknowledged request may be lost.
  */
 export class Clients {
   readonly #world: World;
@@ -41,7 +41,7 @@ export class Clients {
     post();
   }
 
-  /** No new requests; those under way are repeated until they are acknowledged. */
+  /** Stops new requests. Requests in flight are retried until they are acknowledged. */
   stop(): void {
     this.#stopped = true;
   }
@@ -58,7 +58,7 @@ export class Clients {
     this.#serve(route, request);
   }
 
-  /** The proxy measures the term by the clock of its machine, which is Idunn's as well. */
+  /** The proxy times the hold with its machine's clock, which Idunn also uses. */
   #hold(route: Route, request: number, untilMs: number): void {
     const { time } = this.#world;
     const leftMs = untilMs - time.monotonicMs;
@@ -75,7 +75,7 @@ export class Clients {
     this.#serve(route, request);
   }
 
-  /** The proxy let its held requests go. */
+  /** Called when the proxy releases its held requests. */
   released(route: Route): void {
     const requests = route.held.map(({ request }) => request);
     for (const request of requests) this.#unhold(route, request);
@@ -92,7 +92,8 @@ export class Clients {
     process.open += 1;
     world.time.aside(1, () => {
       const written = write(world, process, request);
-      // A program that compares no row answers a moment after it wrote; one that is ended in between never does.
+      // A program that does not check the lease row replies shortly after it writes. If it is stopped in between, it
+      // never replies.
       if (written && process.gate === 'passed') return this.#answerLater(process, request);
       process.open -= 1;
       if (!written) return this.#later(request);
@@ -106,7 +107,7 @@ export class Clients {
       process.open -= 1;
       process.unanswered -= 1;
       if (process.alive) this.#answered(process, request);
-      // It may have been written, and nobody can know: it is not posted again, and nothing is owed.
+      // The client cannot know whether the request was written. It does not retry, and no guarantee applies.
       else this.unanswered.delete(request);
     });
   }

@@ -4,7 +4,7 @@ import { startChild } from './forks.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
-/** The one companion of a simulated program. It is the program's child, and writes without comparing a row. */
+/** The only companion of a simulated program. It is the program's child, and writes without checking the lease row. */
 const WORKER = 'worker';
 
 export function workerOf(world: World, { worker, child, handle }: Process): CompanionRun | null {
@@ -14,7 +14,7 @@ export function workerOf(world: World, { worker, child, handle }: Process): Comp
   return { ...about, state: 'running', pid: handle.identity.pid, runningMs: world.time.nowMs - worker.sinceMs };
 }
 
-/** Keeps the promises of the port: once for each run, never twice at a time, and only under the lease. */
+/** Keeps the port's guarantees: one start per run, never two workers at a time, and only under the lease. */
 export function startWorker(world: World, { target, activation, state, run }: CompanionRequest): Outcome<CompanionRun> {
   const process = world.processes.get(activation.activation);
   const known = process === undefined ? null : workerOf(world, process);

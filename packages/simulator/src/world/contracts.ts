@@ -1,8 +1,8 @@
 import type { Plan } from '@idunn/release';
 
 /**
- * The contract of each revision, from 1: one letter for each operation that it offers. `null`: it has none. The
- * simulated checker gives no verdict on a `?`.
+ * The contract of each revision, starting at 1, with one letter per operation. `null` means no contract. The simulated
+ * checker gives no verdict on a `?`.
  */
 const OPERATIONS = ['a', 'a', 'ab', 'b', null, 'a?', 'c'] as const;
 

@@ -1,13 +1,13 @@
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
-/** How often a program, and what it has forked, writes of its own accord. */
+/** How often a program and its children write without a request. */
 export const WORK_EVERY_MS = 17;
 
 /**
- * A program that forks leaves a child behind that goes on writing: the end of the process that was started ends nothing
- * of it, only the end of the whole tree does. It opens connections of its own, so that it compares the row where its
- * program does; what lies beside the rows, in a directory, it writes as it pleases.
+ * Forks a child that keeps writing. The child survives the exit of the launched process, and stops only when the whole
+ * tree is stopped. It opens its own connections, so it checks the lease row wherever its program does. It writes to
+ * files outside the database without any check.
  */
 export function fork(world: World, process: Process): void {
   if (process.behaviour !== 'forks-a-writer' || process.child || !process.alive) return;

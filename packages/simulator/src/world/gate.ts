@@ -5,17 +5,15 @@ import type { Process } from './process.ts';
 import { say } from './say.ts';
 import type { World } from './world.ts';
 
-/** How long the driver waits for a launcher that it told of a grant, and between two looks at it. */
+/** How long the driver waits for a launcher after notifying it of a grant, and how often it polls. */
 const GATE_MS = 10_000;
 const LOOK_MS = 1;
 
 /**
- * The launcher takes its place, and the attendant says so.
- *
- * The real one passes its gate in one way alone: it was told of a grant, and the lease row that it reads then names its
- * activation at that epoch. One that `passes-its-gate` is what a foreign hand has put in its place. It holds no state,
- * which is opened by the grant, so that the authority owes that it is seen and never granted anything (I2); that it
- * writes nothing is none of Idunn's doing.
+ * The launcher starts waiting at its gate, and the attendant reports that. A real launcher passes its gate only after
+ * it is notified of a grant and then reads a lease row that names its activation at that epoch. A launcher that
+ * `passes-its-gate` models one that was replaced from outside. It has no access to the state, which the grant opens.
+ * The authority must detect it and never grant it anything (I2). Idunn is not what keeps it from writing.
  */
 export function waitAtGate(world: World, process: Process): void {
   world.ledger.note({ kind: 'started', ...what(world, process) });
@@ -30,10 +28,10 @@ export function waitAtGate(world: World, process: Process): void {
   });
 }
 
-/** What came of a grant at the gate, as the driver answers it. */
+/** The result of a grant at the gate, as the driver returns it. */
 export type GateResult = 'open' | 'gone' | 'opened-otherwise' | 'stays-closed';
 
-/** The driver tells the launcher of a grant, and answers once the program runs. */
+/** The driver notifies the launcher of a grant, and returns once the program runs. */
 export async function openGate(world: World, life: Life, process: Process, epoch: number): Promise<GateResult> {
   world.ledger.note({ kind: 'granted', activation: process.id, epoch });
   const told = process.gate === 'waiting' ? knock(world, process, epoch) : null;
@@ -46,9 +44,9 @@ export async function openGate(world: World, life: Life, process: Process, epoch
 }
 
 /**
- * A grant reaches the launcher, which reads the row only then: whoever sent it, and whatever has become of the lease
- * meanwhile, the row decides (I1, I5). Before that, and from then to its program's first step, it may be kept for as
- * long as a stopped process is; nothing but its end recalls what it has read.
+ * Delivers a grant to the launcher, which only then reads the row. The row decides, regardless of who sent the grant or
+ * how the lease has changed since (I1, I5). The launcher may be paused for any time before that read, or between the
+ * read and the program's first step. After the read, only killing the launcher stops it from acting on the row.
  */
 function knock(world: World, process: Process, epoch: number): { refused: boolean } {
   const told = { refused: false };
@@ -67,11 +65,11 @@ function knock(world: World, process: Process, epoch: number): { refused: boolea
   return told;
 }
 
-/** A launcher that is slow takes longer than a handover may. */
+/** A slow launcher takes longer than a handover is allowed to. */
 const ownTime = (world: World, { behaviour }: Process): number =>
   behaviour === 'lingers-at-its-gate' ? world.dice.between(100, 2_500) : world.dice.between(1, 5);
 
-/** The launcher becomes the program, which writes as soon as it runs and compares no row. */
+/** The launcher becomes the program, which writes as soon as it runs and does not check the lease row. */
 function pass(world: World, process: Process): void {
   if (!process.alive || process.gate !== 'waiting') return;
   const granted = process.granted !== null;
@@ -91,6 +89,9 @@ function pass(world: World, process: Process): void {
   world.time.after(world.dice.between(1, 30), () => whenAwake(process, run));
 }
 
-/** Who was never granted anything holds no state, whether it compares a row or waits for its state to be opened. */
+/**
+ * A process that never had a grant cannot write the state: it either checks the lease row or waits for its state to be
+ * opened.
+ */
 const writersBeside = (world: World, process: Process): readonly string[] =>
   besides(world, process).filter((id) => world.processes.get(id)?.granted !== null);

@@ -13,7 +13,7 @@ export type Deed =
   | LifeDeed
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
-  /** A restore begins to exchange the stores of a target, or has made them whole. */
+  /** A restore starts to swap a target's stores, or has made them consistent. */
   | { readonly kind: 'exchange'; readonly target: string; readonly isWhole: boolean }
   | { readonly kind: 'granted'; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'routed'; readonly activations: readonly string[] }
@@ -23,7 +23,7 @@ export type Deed =
       readonly activation: string;
       readonly epoch: number | null;
     }
-  /** A command was taken or refused; `transaction` is `null` where it was refused. */
+  /** A command was accepted or refused. `transaction` is `null` if it was refused. */
   | {
       readonly kind: 'answered';
       readonly command: Command | Withdrawal;
@@ -31,7 +31,7 @@ export type Deed =
       readonly code: string | null;
       readonly repeated: boolean;
     }
-  /** A launch or a staged route was given this: what its plan says, whoever wrote it there. */
+  /** The plan contents that a launch or a staged route received, whoever put them in the plan. */
   | {
       readonly kind: 'given';
       readonly target: string;
@@ -40,17 +40,17 @@ export type Deed =
       readonly route: Plan['route'];
     }
   | { readonly kind: 'minted'; readonly activation: string }
-  /** What was minted for it was removed: there never is another launch under this id. */
+  /** The activation's minted material was removed. No launch may ever use this id again. */
   | { readonly kind: 'retired'; readonly activation: string }
   | {
       readonly kind: 'started';
       readonly activation: string;
       readonly executable: string;
       readonly sealed: string;
-      /** What runs of the same target at that moment. */
+      /** The target's other processes that were running at that moment. */
       readonly beside: readonly string[];
     }
-  /** A gate was passed: `granted` by a grant, otherwise by itself. */
+  /** A launcher passed its gate: with a grant if `granted`, otherwise by itself. */
   | {
       readonly kind: 'ran';
       readonly activation: string;
@@ -60,21 +60,21 @@ export type Deed =
       readonly beside: readonly string[];
     }
   | { readonly kind: 'rehearsed'; readonly release: string; readonly passed: boolean }
-  /** It was asked to end while a request that it had written was not answered yet. */
+  /** A process was asked to stop before it had replied to a request that it had written. */
   | { readonly kind: 'cut'; readonly activation: string; readonly requests: number }
-  /** An owner claim was written beside a state. */
+  /** An owner claim was written for a state. */
   | { readonly kind: 'claimed'; readonly root: string; readonly fleet: string }
-  /** It left a child that writes; later its whole tree was ended. */
+  /** A process forked a child that writes. `emptied` follows when its whole tree is stopped. */
   | { readonly kind: 'forked'; readonly activation: string }
   | { readonly kind: 'emptied'; readonly activation: string }
   | { readonly kind: 'ended'; readonly activation: string; readonly asked: boolean }
-  /** What Idunn told its user, with what the world said at that moment. */
+  /** What Idunn reported to its user, with the actual state of the world at that moment. */
   | ({ readonly kind: 'told-admitted' } & Told)
-  /** Continuity told that what was admitted is back. */
+  /** Continuity reported that the admitted incarnation is running again. */
   | ({ readonly kind: 'told-restored' } & Told)
-  /** Any other end. */
+  /** Idunn reported any other outcome. */
   | ({ readonly kind: 'told-ended'; readonly outcome: OutcomeName; readonly code: string | null } & Told)
-  /** A transaction was told to begin a phase. */
+  /** Idunn reported that a transaction entered a phase. */
   | {
       readonly kind: 'told-phase';
       readonly target: string;
@@ -82,26 +82,29 @@ export type Deed =
       readonly phase: string;
       readonly note: string | null;
     }
-  /** Something to look at was told to have begun or ended. */
+  /** Idunn reported that an incident opened or closed. */
   | { readonly kind: 'told-incident'; readonly target: string; readonly code: string; readonly open: boolean }
-  /** The disk under the record store has it: what the next engine will find. */
+  /** The record store wrote this to disk, so the next engine will find it. */
   | { readonly kind: 'durable'; readonly mutations: Batch['mutations']; readonly isRivals?: true }
-  /** A clock stood still, or jumped over a suspend: nothing is done in time then. */
+  /** A clock stopped, or jumped over a suspend. Deadlines cannot be met then. */
   | { readonly kind: 'clock' }
-  /** An operator's stop was engaged or cleared. */
+  /** An operator's freeze or hold was engaged or cleared. */
   | { readonly kind: 'stop'; readonly stop: 'freeze' | 'hold'; readonly target: string; readonly engaged: boolean }
   /** Expected was published for the first time under its key. */
   | { readonly kind: 'expected'; readonly incarnation: IncarnationKey }
-  /** An incumbent was asked to give its lease up. */
+  /** An incumbent was asked to give up its lease. */
   | { readonly kind: 'asked'; readonly activation: string }
   | { readonly kind: 'observer'; readonly up: boolean }
-  /** The observer has heard a program, and held it against what it was told of it. */
+  /** The observer received a program's presence and compared it with what Idunn had published. */
   | { readonly kind: 'judged'; readonly activation: string }
-  /** What the region says of this machine from now on. */
+  /** The region's view of this machine's home status changed. */
   | { readonly kind: 'standing'; readonly target: string; readonly standing: HomeStanding }
   /** The region has the package of this incarnation's commit. */
   | { readonly kind: 'announced'; readonly target: string; readonly revision: string }
-  /** The region asks for an arrival, or got an answer. `code`: of a refusal. `living`: what ran of the target then. */
+  /**
+   * The region requested an arrival, or received a reply. `code` is the refusal code. `living` lists the target's
+   * running processes at that time.
+   */
   | {
       readonly kind: 'move';
       readonly target: string;
@@ -109,12 +112,12 @@ export type Deed =
       readonly code: string | null;
       readonly living: readonly string[];
     }
-  /** A target's own state has left its root, or is back. */
+  /** A target's state was removed from its root, or is back. */
   | { readonly kind: 'disk'; readonly target: string; readonly isAway: boolean }
   | { readonly kind: 'reboot' }
-  /** The network to another machine was cut, or joined. */
+  /** The network link to another machine went down or came up. */
   | { readonly kind: 'link'; readonly machine: string; readonly up: boolean }
-  /** The records of Idunn were copied; later they were put back so. */
+  /** Idunn's records were backed up. `restored` follows when that backup is restored. */
   | { readonly kind: 'backed-up' }
   | { readonly kind: 'restored' }
   | { readonly kind: 'acked'; readonly request: number; readonly activation: string }
@@ -124,15 +127,15 @@ interface Told {
   readonly target: string;
   readonly transaction: string;
   readonly incarnation: IncarnationKey | null;
-  /** Whom the lease names; `null` without state. */
+  /** The activation that the lease names; `null` for a stateless target. */
   readonly row: string | null;
-  /** Whom the route names; `null` without one. */
+  /** The activations that the route names; `null` if there is no route. */
   readonly route: readonly string[] | null;
 }
 
 export type Entry = Deed & { readonly atMs: number };
 
-/** What nobody who uses the world notices. */
+/** Entries that clients and programs do not notice, so they do not speed up the pace. */
 const QUIET: ReadonlySet<Deed['kind']> = new Set([
   'write',
   'acked',
@@ -155,7 +158,7 @@ export class Ledger {
     this.#pace = pace;
   }
 
-  /** Takes a deed that nobody else keeps. */
+  /** Records an entry. The object is modified, so the caller must not keep it. */
   note(deed: Deed): void {
     const entry: Entry = Object.assign(deed, { atMs: this.#time.nowMs });
     this.entries.push(entry);

@@ -5,10 +5,10 @@ import type { Process } from './process.ts';
 import { say } from './say.ts';
 import type { World } from './world.ts';
 
-/** Lets a started program live: it warms, or does what its behaviour makes it do. */
+/** Runs a started program: it warms up, or follows its assigned behaviour. */
 export function live(world: World, process: Process): void {
   world.ledger.note({ kind: 'started', ...what(world, process) });
-  // Two that cannot overlap meet at the one port: the second finds it taken.
+  // Two programs that cannot overlap use the same port. The second finds it taken and exits.
   if (process.activation.endpoint?.port === ONLY_PORT && besides(world, process).length > 0) {
     return void world.time.after(1, () => world.end(process, false));
   }
@@ -28,7 +28,7 @@ function warm(world: World, process: Process): void {
 
 const hangs = ({ behaviour, relaunched }: Process): boolean => behaviour === 'hangs-when-relaunched' && relaunched;
 
-/** The one port of a target that cannot overlap. */
+/** The fixed port of a target that cannot overlap. */
 export const ONLY_PORT = 19_000;
 
 export const what = (world: World, process: Process) => ({
@@ -55,7 +55,7 @@ export function activate(world: World, process: Process): void {
   if (process.behaviour === 'replays-presence') replay(world, process);
 }
 
-/** A pushed grant: the program re-reads the row, begins to write and says so. */
+/** Handles a pushed grant: the program re-reads the row, starts writing and reports that. */
 export function takeGrant(world: World, process: Process, epoch: number): void {
   if (process.granted !== null && epoch <= process.granted && process.state === 'active' && process.writing) return;
   if (epoch <= process.refused || !isNamed(world, process, epoch)) return;
@@ -76,7 +76,10 @@ function begin(world: World, process: Process, epoch: number): void {
   activate(world, process);
 }
 
-/** The row, read again, names this program: a grant that it does not is refused for ever (I1, I5). */
+/**
+ * Re-reads the row and returns whether it names this program. A grant that the row does not confirm is refused
+ * permanently (I1, I5).
+ */
 function isNamed(world: World, process: Process, epoch: number): boolean {
   if (process.behaviour === 'own-database') return true;
   const named = world.namedIn(process.activation.target, 'rows');
@@ -85,19 +88,19 @@ function isNamed(world: World, process: Process, epoch: number): boolean {
   return false;
 }
 
-/** Every program also writes of its own accord, whatever the proxy does; such writes have no request. */
+/** Every program also writes in the background, whatever the proxy does. These writes have no request. */
 export function work(world: World, process: Process): void {
   if (!process.alive || process.granted === null) return;
   write(world, process, 0);
   world.pace.after(WORK_EVERY_MS, () => work(world, process));
 }
 
-/** Its own way to end as soon as it may write. */
+/** Whether the program's behaviour makes it exit as soon as it may write. */
 const endsOnGrant = (world: World, process: Process): boolean =>
   process.behaviour === 'exits-after-grant' ||
   (process.behaviour === 'exits-once-after-grant' && firstOfItsKind(world, process));
 
-/** The same of a program behind a gate, whose start is what the grant lets it do. */
+/** The same for a program behind a gate, which starts only after the grant. */
 export const exitsNow = (world: World, process: Process): boolean =>
   process.behaviour === 'exits-at-start' || endsOnGrant(world, process);
 
@@ -106,7 +109,7 @@ const firstOfItsKind = (world: World, process: Process): boolean =>
     ({ activation, alive }) => activation.incarnation === process.activation.incarnation && !alive,
   ).length === 0;
 
-/** The handover is off, or its term is over: the row, read again, decides whether the program goes on. */
+/** The handover was cancelled or timed out. The program re-reads the row to decide whether to resume writing. */
 export function reconsider(world: World, process: Process): void {
   if (!process.alive || process.relinquished === null) return;
   process.relinquished = null;
@@ -115,8 +118,8 @@ export function reconsider(world: World, process: Process): void {
 }
 
 /**
- * A guarded write: one transaction that compares the row and writes. A program with a database of its own compares that
- * one, which nobody fences; only its end ends its writes.
+ * A guarded write: one transaction that checks the row and writes. A program with its own database checks that
+ * database, which nobody fences. Its writes stop only when it exits.
  */
 export function write(world: World, process: Process, request: number): boolean {
   if (process.paused) return false;
@@ -130,7 +133,7 @@ export function write(world: World, process: Process, request: number): boolean 
   }
   if (process.lastWriteAtMs === null) world.listeners.firstWrite(process, process.granted);
   process.lastWriteAtMs = world.time.monotonicMs;
-  // It knows of no epoch: it writes under the one that names it, whichever that is.
+  // A program behind a gate knows no epoch. Its write counts under whichever epoch names it.
   const named = process.gate === 'passed' ? world.namedIn(process.activation.target, 'file') : null;
   const epoch = named?.activation === process.id ? named.epoch : process.granted;
   world.ledger.note({ kind: 'write', request, activation: process.id, epoch });

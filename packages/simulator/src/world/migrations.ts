@@ -1,19 +1,19 @@
 import type { Plan, PlannedMigration } from '@idunn/release';
 
 export const [OLD_SCHEMA, NEW_SCHEMA] = ['events-v1', 'events-v2'];
-/** From this revision on a build's migration is mended, and succeeds. */
+/** From this revision on, a build's migration is fixed and succeeds. */
 export const MENDED = 3;
 
-/** How the builds of a target that write the new schema take over a state of the old one. */
+/** How a target's builds with the new schema take over a state with the old schema. */
 export interface SimulatedMigration {
   readonly fails?: 'rehearsal' | 'backup' | 'run' | 'hanging';
   readonly irreversible?: true;
   /** The service migrates by itself, once it has its grant. */
   readonly atStart?: true;
   readonly freshRoot?: true;
-  /** Builds of the old schema have a program for every release, which also runs on the empty state. */
+  /** Builds with the old schema have a migration program that runs for every release, even on an empty state. */
   readonly everyRelease?: true;
-  /** The migration is also written for the state that a failed run has left. */
+  /** The migration also accepts the state that a failed run left behind. */
   readonly mends?: true;
   /** Builds of the old schema accept the new one. */
   readonly tolerated?: true;
@@ -23,9 +23,9 @@ export interface SimulatedMigration {
 export type MigrationDeed = { readonly kind: 'migration'; readonly target: string } & (
   | { readonly step: 'backed-up'; readonly grant: string; readonly file: string }
   | { readonly step: 'began'; readonly grant: string }
-  /** `schema`: what the state has now; `null`: it is half migrated. */
+  /** `schema` is the state's schema now; `null` if the state is half migrated. */
   | { readonly step: 'ended'; readonly schema: string | null }
-  /** `asked`: by an operator, who was told what a restore drops. */
+  /** `asked`: an operator requested the restore, after a warning about what it discards. */
   | { readonly step: 'put-back'; readonly file: string; readonly asked: boolean }
 );
 

@@ -3,10 +3,10 @@ import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
-/** How long a program takes to find an observer that is there again. */
+/** How long a program takes to reconnect after the observer is back. */
 const JOIN_MS = 20;
 
-/** Another observer, which has heard nobody: each program that lives speaks to it as soon as it has found it. */
+/** A new observer starts with no presences. Each live program reports to it after reconnecting. */
 export function observerReturned(world: World): void {
   world.observers += 1;
   const { observers } = world;

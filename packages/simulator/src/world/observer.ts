@@ -4,7 +4,7 @@ import { type Correlated, correlate, type IncarnationKey, type Presence } from '
 import type { Process } from './process.ts';
 import type { Projection, World } from './world.ts';
 
-/** What the observer would sign about an incarnation now; `null` while it knows no Expected. */
+/** What the observer would sign about an incarnation now; `null` while it has no Expected. */
 export function correlationOf(world: World, key: IncarnationKey): Correlation | null {
   const projection = world.projections.get(key);
   if (projection === undefined) return null;
@@ -25,13 +25,13 @@ export function correlationOf(world: World, key: IncarnationKey): Correlation | 
     incarnation: key,
     activation: activation?.activation ?? null,
     present,
-    // A receipt stays what it was: about the activation and epoch that it was signed for.
+    // A receipt never changes: it applies to the activation and epoch that it was signed for.
     ready: activation === null || process?.joined === false ? null : projection.ready,
     disagreements: presence === null ? [] : judged(key, projection, presence).disagreements,
   };
 }
 
-/** What the presence at hand came to when it was last held against what was expected and observed. */
+/** The result of the last comparison of this presence with the expected and observed facts. */
 interface Judgement {
   readonly presence: Presence;
   readonly observed: Projection['observed'];
@@ -40,7 +40,7 @@ interface Judgement {
 }
 const judgements = new WeakMap<Projection, Judgement>();
 
-/** The real correlation, asked anew only when something else is said or observed. */
+/** Runs the real correlation, cached until the presence or the observation changes. */
 function judged(key: IncarnationKey, projection: Projection, presence: Presence): Judgement {
   const known = judgements.get(projection);
   const { observed, expected, activation } = projection;
@@ -56,13 +56,13 @@ function judged(key: IncarnationKey, projection: Projection, presence: Presence)
 const isSame = (one: Presence, other: Presence): boolean =>
   one.activation === other.activation && one.header.sequence === other.header.sequence && one.epoch === other.epoch;
 
-/** Notes what the observer has come to know of the current activation of an incarnation. */
+/** Records that the observer has judged the current activation of an incarnation. */
 export function noteJudged(world: World, key: IncarnationKey): void {
   const said = correlationOf(world, key);
   if (said?.present && said.activation !== null) world.ledger.note({ kind: 'judged', activation: said.activation });
 }
 
-/** The observer hears what a program has just said, unless it says it to Idunn alone, and holds it against the rest. */
+/** The observer receives and checks a program's latest presence, unless the program sent it only to Idunn. */
 export function hear(world: World, process: Process): void {
   const { incarnation } = process.activation;
   const isCurrent = world.projections.get(incarnation)?.activation?.activation === process.id;

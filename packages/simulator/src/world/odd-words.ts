@@ -2,17 +2,20 @@ import type { Process } from './process.ts';
 import { say } from './say.ts';
 import type { World } from './world.ts';
 
-/** Between two changes of a program that flaps, and how long an old word stands as the newest of its connection. */
+/**
+ * The interval between state changes of a flapping program, and how long a replayed presence stays the latest on its
+ * connection.
+ */
 const FLAP_MS = 6;
 const REPLAY_MS = 25;
 
-/** It changes its mind: from where it stands to other states and back, none of which it may gain anything by. */
+/** The program reports other states, then its original state again. None of these reports may gain it anything. */
 export function flap(world: World, process: Process): void {
   const { state } = process;
   if (state === null || state === 'failed') return;
   const steps =
     state === 'active' ? (['warming', 'degraded', 'warming', state] as const) : (['degraded', state] as const);
-  // It may become what it was to become meanwhile: then it stays so.
+  // If the program really becomes active meanwhile, the flapping stops.
   let over = false;
   steps.forEach((next, index) =>
     world.time.after(FLAP_MS * (index + 1), () => {
@@ -23,8 +26,9 @@ export function flap(world: World, process: Process): void {
 }
 
 /**
- * Its connection repeats an old word: its own of an earlier sequence or epoch, or one of another launch of the target.
- * The real channel drops them, and so does the observer; whoever decides must not rely on that (I5).
+ * The program's connection replays an old presence: its own from an earlier sequence or epoch, or one from another
+ * launch of the target. The real channel and the observer both drop these, but the decision logic must not rely on that
+ * (I5).
  */
 export function replay(world: World, process: Process): void {
   const others = [...world.processes.values()].filter(

@@ -1,12 +1,12 @@
 import type { VirtualTime } from '../virtual-time.ts';
 
-/** How long after the last stir the world keeps its pace, and how often something is done where nothing stirs. */
+/** How long the world keeps its full pace after the last activity, and the interval that it uses when idle. */
 const STIRRED_MS = 150;
 const AT_REST_MS = 400;
 
 /**
- * The pace of those who use the world: as asked around every moment at which something is done to it, slow where
- * nothing has been for a while. Time in which nobody acts and nothing changes costs next to nothing.
+ * Paces the users of the simulated world. They act at the requested rate around any activity, and slowly after a quiet
+ * period. Idle time therefore costs almost nothing to simulate.
  */
 export class Pace {
   readonly #time: VirtualTime;
@@ -17,7 +17,7 @@ export class Pace {
     this.#time = time;
   }
 
-  /** Something is done to the world, or happens in it. */
+  /** Signals activity in the world. */
   stir(): void {
     this.#stirredAtMs = this.#time.nowMs;
     if (this.#resting.size === 0) return;
@@ -29,7 +29,10 @@ export class Pace {
     }
   }
 
-  /** Does it once, aside: after `everyMs` while the world is stirred, as soon as it is, or after a rest. */
+  /**
+   * Runs the callback once, through `aside`. In an active world it runs after `everyMs`. In an idle world it waits for
+   * activity, or for the idle interval.
+   */
   after(everyMs: number, deed: () => void): void {
     if (this.#time.nowMs - this.#stirredAtMs < STIRRED_MS) {
       this.#time.aside(everyMs, deed);

@@ -2,8 +2,8 @@ import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
 /**
- * A process that is stopped for a while, and goes on: it does nothing meanwhile, and what it was asked for meanwhile it
- * does when it goes on, whatever has become of the world (I1).
+ * Pauses a process for a while. When it resumes, it handles everything that it was asked to do meanwhile, however the
+ * world has changed (I1).
  */
 export function pause(world: World, process: Process, forMs: number): void {
   if (!process.alive || process.paused) return;
@@ -16,7 +16,7 @@ export function pause(world: World, process: Process, forMs: number): void {
   });
 }
 
-/** Has a process do something as soon as it runs. */
+/** Runs the callback now, or when the paused process resumes. */
 export function whenAwake(process: Process, deed: () => void): void {
   if (process.paused) process.inbox.push(deed);
   else deed();

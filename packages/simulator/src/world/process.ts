@@ -9,19 +9,19 @@ export interface SimulatedRun {
   readonly target: string;
   readonly activation: string;
   readonly startedMs: number;
-  /** The length of the ledger at its start. */
+  /** The length of the ledger when the run started. */
   readonly ledgerAt: number;
   readonly ended: Promise<JobEnd>;
   end: (JobEnd & { readonly atMs: number }) | null;
   finish(end: JobEnd): void;
 }
 
-/** One simulated program: what it is, what it may do, and what it last said. */
+/** One simulated program: its identity, its permissions and its latest presence. */
 export class Process {
   readonly activation: Activation;
   readonly handle: ProcessHandle;
   readonly #runs: ObservedRuntime;
-  /** Where its launcher stands; `none` for a program that is started as itself. */
+  /** The state of its launcher; `none` for a program that is started directly. */
   gate: 'none' | 'waiting' | 'passed';
   readonly behaviour: Behaviour;
   /** The ref that its build came from. */
@@ -30,43 +30,43 @@ export class Process {
   readonly stateSchema: string | null;
   readonly capabilities: Presence['capabilities'];
   alive = true;
-  /** A child that it has forked lives, and writes. */
+  /** Whether a child that it forked is running and writing. */
   child = false;
-  /** The newest run of its companion, which is that child. */
+  /** The latest run of its companion, which is the `child` above. */
   worker: { readonly run: number; readonly sinceMs: number; readonly asked?: true } | null = null;
-  /** The job that has joined it and runs. */
+  /** The job that is running in its process tree. */
   job: SimulatedRun | null = null;
-  /** A part of its state is no database and has no row. */
+  /** Part of its state is not a database and has no lease row. */
   readonly besideRows: boolean;
-  /** The engine's life that spawned it, which the kernel tells of its death whatever it has left behind. */
+  /** The engine instance that spawned it. The kernel notifies that engine of its exit, even if children survive. */
   readonly parent: object;
   /** Killed, and not gone yet. */
   ending = false;
   listening = false;
-  /** It is stopped; what it is asked for meanwhile waits. */
+  /** The process is paused. Requests to it wait until it resumes. */
   paused = false;
-  /** Since when nothing is heard of it, by the monotonic clock. */
+  /** When it went silent, by the monotonic clock. */
   quietSinceMs: number | null = null;
   readonly inbox: (() => void)[] = [];
-  /** What it has said before. */
+  /** Its earlier presences. */
   readonly past: Presence[] = [];
-  /** The observer that is there now has heard it. */
+  /** Whether the current observer has received its presence. */
   joined = true;
-  /** The old word that its connection repeats now. */
+  /** The old presence that its connection is replaying now. */
   repeats: Presence | null = null;
   sequence = 0;
   state: Presence['state'] | null = null;
-  /** The epoch it was granted and has not been told off from. */
+  /** The epoch of its grant, unless that grant was withdrawn. */
   granted: number | null = null;
   /** The highest epoch of a grant that its row did not confirm. */
   refused = 0;
   writing = false;
   lastWriteAtMs: number | null = null;
   relinquished: { readonly requestId: string; readonly epoch: number } | null = null;
-  /** The rows as they stood when it was started. */
+  /** The lease rows as they were when it started. */
   copied: ReadonlyMap<string, LeaseRow> = new Map();
   open = 0;
-  /** Requests that it has written and not answered yet. */
+  /** Requests that it has written but not yet replied to. */
   unanswered = 0;
 
   constructor(made: {
@@ -115,28 +115,30 @@ export class Process {
     };
   }
 
-  /** What the driver sees in this process: the launcher, until it has become the program. */
+  /** What the driver observes in this process: the launcher, until that has become the program. */
   get observed(): ObservedRuntime {
     const launcher = { executable: digestOf('launcher'), argv: digestOf('launcher argv'), gate: 'waiting' } as const;
     return this.gate === 'waiting' ? { ...this.#runs, ...launcher } : this.#runs;
   }
 
-  /** Somebody of it lives: the process that was started, or what it left behind. */
+  /** Whether any process in its tree is alive: the launched process, a child or a job. */
   get treeLives(): boolean {
     return this.alive || this.child || this.job !== null;
   }
 
-  /** Its job takes the signal for a request to end in order: the exit code does not tell. */
+  /**
+   * Interrupts its job. The job treats the signal as a graceful stop, so the exit code does not show the interruption.
+   */
   cutJob(): void {
     this.job?.finish({ exit: { code: 0, signal: null }, isCutOff: true });
   }
 
-  /** The program itself runs in it. */
+  /** Whether the program itself is running, not just its launcher. */
   get running(): boolean {
     return this.treeLives && this.gate !== 'waiting';
   }
 
-  /** Its launches after the first lie. */
+  /** Whether this is a later launch. Some behaviours misreport only then. */
   relaunched = false;
 
   get lies(): boolean {
@@ -150,19 +152,19 @@ export class Process {
     return this.activation.activation;
   }
 
-  /** The newest word that the observer has of it: some send theirs to Idunn alone, once they are granted. */
+  /** The latest presence that the observer has from it. After their grant, some programs report only to Idunn. */
   relayed(): Presence | null {
     const said = this.presence();
     const withheld = this.behaviour === 'leaves-the-observer-out' && said?.state === 'active';
     return withheld ? (this.past[0] ?? null) : said;
   }
 
-  /** The newest word on its lease connection. */
+  /** The latest presence on its lease connection. */
   heard(): Presence | null {
     return this.repeats ?? this.presence();
   }
 
-  /** Its own signed word, as it stands. */
+  /** Its current signed presence. */
   presence(): Presence | null {
     if (this.state === null) return null;
     const { activation } = this;

@@ -3,7 +3,7 @@ import { compilePlan, type Fleet, type HostFacts, type Plan, parseBinding, parse
 import type { Behaviour, GREEDY } from './behaviour.ts';
 import { behaviourOf, commitOf, digestOf } from './sources.ts';
 
-/** What a repository asks for that nobody bound: a piece of its recipe, and what stands there instead. */
+/** Requests that no binding grants. Each is a piece of the recipe and its replacement. */
 const ASKS: Readonly<Record<(typeof GREEDY)[number], readonly [string, string]>> = {
   'asks-for-a-secret': ['[service]\n', '[service]\nsecrets = ["host-key"]\n'],
   'asks-for-a-variable': ['[service]\n', '[service]\nrequired_environment = ["LD_PRELOAD"]\n'],
@@ -78,8 +78,8 @@ listen = { host = "127.0.0.1", port = 8_000 }
 `;
 
 /**
- * What the real compiler makes of a repository that asks for more than its binding grants; `null` for any other ref.
- * Everything that the machine is asked for is there, so that nothing but the request can be refused.
+ * The real compiler's result for a repository that asks for more than its binding grants; `null` for any other ref. The
+ * machine has everything else that is needed, so only the extra request can be refused.
  */
 export function askedFor(target: string, ref: string): Outcome<Plan> | null {
   const behaviour = behaviourOf(ref);
@@ -88,7 +88,7 @@ export function askedFor(target: string, ref: string): Outcome<Plan> | null {
   return compiledFrom(target, ref, recipe(target).replace(from, to));
 }
 
-/** The same repository without the request: it is planned. */
+/** The same repository without the extra request. It compiles to a plan. */
 export const admittedOf = (target: string, ref: string): Outcome<Plan> => compiledFrom(target, ref, recipe(target));
 
 function compiledFrom(target: string, ref: string, text: string): Outcome<Plan> {

@@ -3,10 +3,10 @@ import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
-/** Words that a program remembers to have said. */
+/** How many earlier presences a program keeps. */
 const PAST_LIMIT = 6;
 
-/** A presence, on every change, to the observer and on the lease connection. */
+/** Sends a presence, on every change, to the observer and on the lease connection. */
 export function say(world: World, process: Process, state: NonNullable<Process['state']>): void {
   if (!process.alive) return;
   if (process.paused) return whenAwake(process, () => say(world, process, state));

@@ -5,7 +5,7 @@ import type { Behaviour } from './behaviour.ts';
 import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';
 
-/** A job whose runs take `takesMs`, and exit with these codes one after the other, then with 0. */
+/** A job whose runs take `takesMs`. They exit with the codes in `exits`, in order, and then with 0. */
 export interface SimulatedJob extends Pick<PlannedJob, 'overlap' | 'timeoutMs'> {
   readonly cron: string;
   readonly takesMs: number;
@@ -26,15 +26,15 @@ export interface TargetShape {
   readonly defaultHold?: true;
   readonly stores: number;
   readonly routed: boolean;
-  /** A proxy of the operator's carries the route. */
+  /** The operator's own proxy serves the route. */
   readonly proxied?: true;
-  /** It knows nothing of Idunn: gated with state, overlapping without. */
+  /** The program does not use Idunn's SDK. It is gated if it has state, and overlaps with its predecessor if not. */
   readonly attended?: boolean;
-  /** Incumbent and candidate cannot stand side by side. */
+  /** The incumbent and the candidate cannot run at the same time. */
   readonly alone?: boolean;
-  /** A directory beside the rows: only the end of every process fences. */
+  /** The state includes a directory as well as databases, so fencing requires every process to exit. */
   readonly mixed?: boolean;
-  /** It has a companion, and this is what the end of that restarts. */
+  /** The target has a companion. This is what restarts when the companion exits. */
   readonly worker?: Companion['onExit'];
   readonly job?: SimulatedJob;
   /** How many replicas its binding asks for. */
@@ -42,7 +42,7 @@ export interface TargetShape {
   readonly migration?: SimulatedMigration;
   /** Its binding names a policy with these stages. */
   readonly rollout?: RolloutPolicy;
-  /** Its one writer answers reads before its grant. */
+  /** Its single writer serves reads before its grant. */
   readonly reads?: true;
   /** It belongs to a region, and runs only under its claim. */
   readonly region?: true;
@@ -51,20 +51,23 @@ export interface TargetShape {
   readonly graph?: Plan['graph'];
   /** Its revisions have contract documents. */
   readonly contract?: true;
-  /** The fleet that it is deployed by; ours where it is left out. */
+  /** The fleet that deploys it. Defaults to ours. */
   readonly fleet?: string;
-  /** Another machine than the daemon's. */
+  /** The machine that it runs on, if not the daemon's. */
   readonly machine?: string;
 }
 
 export const OUR_FLEET = 'simulated';
 
-/** A ref that ends so is built to know nothing of Idunn, or to know it again: the other kind than the target's. */
+/**
+ * A ref with this suffix is built as the opposite kind to its target: attended instead of using the SDK, or the
+ * reverse.
+ */
 export const OTHER_KIND = '~';
 export const shapeAt = (shape: TargetShape, ref: string): TargetShape =>
   ref.endsWith(OTHER_KIND) ? { ...shape, attended: shape.attended !== true } : shape;
 
-/** What the simulated repositories and bindings hold: one ref for each way to behave. */
+/** The simulated repositories and bindings have one ref for each behaviour. */
 export const refOf = (behaviour: Behaviour, revision: number): string => `${behaviour}/${revision}`;
 export const behaviourOf = (ref: string): Behaviour => ref.slice(0, ref.indexOf('/')) as Behaviour;
 
@@ -79,19 +82,19 @@ export function digestOf(text: string): Digest {
   return known;
 }
 
-/** What a driver tells of that speaks of something else: nobody in the world is called so. */
+/** Ids that match nothing in the world, for a driver that reports on the wrong subject. */
 export const ELSEWHERE = {
   incarnation: `elsewhere@${digestOf('elsewhere')}` as IncarnationKey,
   activation: 'act-elsewhere',
 };
 
-/** The commit of a plan names its behaviour to the simulated world alone. */
+/** Only the simulated world can map a plan's commit back to its behaviour. */
 export const commitOf = (target: string, ref: string): string => hex(`${target} ${ref}`, 40);
 
 const plans = new Map<string, Plan>();
 const PLANS_LIMIT = 16_384;
 
-/** What a ref of a target is compiled to; the same question has one and the same answer. */
+/** The plan that a target's ref compiles to. The same arguments always give the same plan. */
 export function planFor(target: string, ref: string, shape: TargetShape, schema: string): Plan {
   const asked = `${target} ${ref} ${JSON.stringify(shape)} ${schema}`;
   const known = plans.get(asked);

@@ -3,7 +3,7 @@ import type { Scenario } from '../scenario.ts';
 import type { Deed } from './ledger.ts';
 import type { World } from './world.ts';
 
-/** What was told becomes a part of the ledger, beside whom lease and route named at that moment. */
+/** Records an engine event in the ledger, with the activations that the lease and the route named at that moment. */
 export function noteTold(world: World, shapes: Scenario['shapes'], event: EngineEvent): void {
   switch (event.event) {
     case 'phase': {

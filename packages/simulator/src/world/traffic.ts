@@ -12,36 +12,36 @@ interface World {
   route(name: string): { readonly members: readonly RouteMember[]; readonly holdUntilMs: number } | undefined;
 }
 
-/** How a build answers. What is left out is as a good one does. */
+/** How a build responds to requests. Omitted fields default to a good build's values. */
 export interface Answering {
-  /** The part that gets a 5xx, and the part that gets a 4xx. */
+  /** The fractions of requests that get a 5xx and a 4xx. */
   readonly errorRate?: number;
   readonly clientErrorRate?: number;
-  /** The part that is never answered. */
+  /** The fraction of requests that never get a response. */
   readonly hangRate?: number;
   readonly takesMs?: number;
 }
 
 type Ending = 'good' | 'clientErrors' | 'serverErrors' | 'failed';
 
-/** One request at one side, as it really went. */
+/** What really happened to one request at the candidate or the incumbent. */
 export interface SharedRequest {
   readonly route: string;
   readonly side: 'candidate' | 'incumbent';
   readonly client: number;
-  /** `null`: nobody was there to take it. */
+  /** `null` if no process was there to take the request. */
   readonly activation: string | null;
   /** The `run` of the tally that counts it. */
   readonly run: string | null;
   readonly begunAtMs: number;
-  /** The length of the world's ledger then. */
+  /** The length of the world's ledger when the request began. */
   readonly ledgerAt: number;
   end: { readonly as: Ending; readonly atMs: number } | null;
-  /** The proxy counted it as failed, because it was open when its window had settled. */
+  /** The proxy counted the request as failed, because it was still open when its window had settled. */
   isLate: boolean;
 }
 
-/** What the proxy was told, or did by itself. `order` is `null` where the share ended. */
+/** A change to a share, ordered by Idunn or made by the proxy itself. `order` is `null` if the share ended. */
 export interface ShareChange {
   readonly route: string;
   readonly why: 'ordered' | 'lapsed' | 'promoted' | 'removed' | 'forgotten';
@@ -51,7 +51,7 @@ export interface ShareChange {
   readonly ledgerAt: number;
 }
 
-/** An operator has asked to advance. It may take effect without an answer. */
+/** An operator's request to advance. It may take effect even if no reply arrives. */
 interface Advance {
   readonly target: string;
   readonly operation: string;
@@ -71,18 +71,20 @@ interface Share {
 }
 
 const TAKES_MS = 3;
-/** After so many requests of one window they come slowly, so that a long pause costs few events. */
+/** After this many requests in one window, requests slow down, so that a long pause costs few events. */
 const BRISK_REQUESTS = 2_000;
 const SLOW_EVERY_MS = 1_000;
 
-/** The shares of the simulated proxy, the clients that come while one stands, and the ledger of both. */
+/**
+ * The simulated proxy's traffic shares, the clients that send requests while a share is active, and a record of both.
+ */
 export class SharedTraffic {
   readonly #world: World;
   readonly #shares = new Map<string, Share>();
   #runs = 0;
   /** By ref. */
   readonly answering = new Map<string, Answering>();
-  /** Between two requests; `null`: only `send` makes any. */
+  /** The interval between requests. If `null`, only `send` makes requests. */
   everyMs: number | null = 5;
   clients = 1_000;
   readonly requests: SharedRequest[] = [];
@@ -127,7 +129,7 @@ export class SharedTraffic {
     this.#note(route, why, null, share);
   }
 
-  /** The proxy starts anew: it keeps its routes, and no share. */
+  /** The proxy restarts. It keeps its routes and loses all shares. */
   forget(): void {
     for (const route of this.#shares.keys()) this.end(route, 'forgotten');
   }
@@ -139,7 +141,7 @@ export class SharedTraffic {
     else share.voidBecause ??= 'the route changed';
   }
 
-  /** A process has ended. */
+  /** Called when a process has exited. */
   ended({ id }: Process): void {
     for (const [route, share] of this.#shares) {
       const isMember = this.#world.route(route)?.members.some(({ activation }) => activation === id) === true;
@@ -156,7 +158,7 @@ export class SharedTraffic {
     return { ...state, run, voidBecause, candidate: of('candidate'), incumbent: of('incumbent') };
   }
 
-  /** One read of a client; answers the activation that took it. */
+  /** Sends one read from a client. Returns the activation that took it. */
   send(route: string, client: number): string | null {
     const world = this.#world;
     const share = this.#shares.get(route);

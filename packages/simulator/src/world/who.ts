@@ -4,14 +4,14 @@ import type { World } from './world.ts';
 const living = (world: World, target: string): readonly Process[] =>
   [...world.processes.values()].filter((one) => one.alive && one.activation.target === target);
 
-/** The one that holds the lease, or any that lives. */
+/** The live process that holds the lease, or else any live process. */
 export function holderOf(world: World, target: string): Process | undefined {
   const named = world.named(target)?.activation;
   const all = living(world, target);
   return all.find(({ id }) => id === named) ?? all[0];
 }
 
-/** The newest of those that do not hold the lease, or the newest that lives. */
+/** The newest live process that does not hold the lease, or else the newest live process. */
 export function candidateOf(world: World, target: string): Process | undefined {
   const named = world.named(target)?.activation;
   const all = living(world, target);

@@ -9,22 +9,22 @@ import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
 import { SharedTraffic } from './traffic.ts';
 
-/** The state of one target where its writes go. */
+/** The state root that a target writes to. */
 export interface StateRoot {
-  /** In the stores, compared by each write. */
+  /** Lease rows in the stores. Each write checks them. */
   readonly rows: Map<string, LeaseRow>;
-  /** Beside the claim, for a program that compares nothing. */
+  /** Lease rows in a file next to the claim, for a program that checks no row. */
   readonly file: Map<string, LeaseRow>;
   claim: OwnerClaim | null;
-  /** Of its marker. */
+  /** The id in the state's marker. */
   id?: string;
   /** A store that had content is gone. */
   lacks?: boolean;
   /** The marker says that a program runs under the claim of this epoch. */
   inUseAt?: number | undefined;
-  /** Where somebody has copied it. */
+  /** The machine that the state was copied to. */
   machine?: string;
-  /** The last restore that has begun to exchange the stores. */
+  /** The last restore that started to swap the stores. */
   restore?: { readonly id: string; readonly isWhole: boolean };
 }
 
@@ -35,11 +35,11 @@ export interface Route {
   generation: number;
   /** By the monotonic clock. */
   holdUntilMs: number;
-  /** When the hold began that `report` counts from. */
+  /** The start of the hold that `report` covers. */
   heldSinceMs?: number;
   held: { readonly request: number; readonly since: number }[];
   report: { held: number; failed: number; longestHoldMs: number };
-  /** The next hold begins another report. */
+  /** The report was delivered, so the next hold starts a new one. */
   isTold: boolean;
 }
 
@@ -48,17 +48,17 @@ export interface Projection {
   readonly expected: Expected;
   activation: Activation | null;
   observed: Process['observed'] | null;
-  /** Activations that may come back, and those that never do (I5). */
+  /** `replaced` activations may come back. `spent` ones never do (I5). */
   replaced: readonly string[];
   spent: readonly string[];
   /** The newest receipt that it signed. */
   ready: { receipt: string; activation: string; epoch: number | null; sequence: number; observedAtMs: number } | null;
 }
 
-/** How often a driver looks at what it watches without being told of anything. */
+/** How often a driver polls what it watches, without a notification. */
 const SWEEP_MS = 5_000;
 
-/** What cannot be looked at for a while: no process of a target, its lease row and claim, its route or policy. */
+/** What can be unreadable for a while: a target's processes, its lease row and claim, its route, or its policy. */
 export type Unreadable = 'process' | 'lease' | 'route' | 'policy';
 
 export interface StagedRoute {
@@ -74,24 +74,26 @@ export class World {
   readonly ledger: Ledger;
   readonly traffic: SharedTraffic = new SharedTraffic(this);
   readonly plans = new Map<string, Plan>();
-  /** Commit to the ref that it came from. */
+  /** Maps each commit to the ref that it came from. */
   readonly refs = new Map<string, string>();
   /** The sealed releases that are installed. */
   readonly releases = new Map<string, SealedRelease>();
-  /** Releases whose files differ from their seal: some were only added, a sealed one has changed, or all are gone. */
+  /**
+   * Releases whose files differ from their seal: files were only added, a sealed file changed, or all files are gone.
+   */
   readonly altered = new Map<string, 'added' | 'changed' | 'missing'>();
-  /** Releases of which added files were moved, with the programs that ran from them at that moment. */
+  /** Releases whose added files were moved aside, with the programs that were running from them at that moment. */
   readonly setAside = new Map<string, readonly string[]>();
   readonly revocations = new Map<string, ReleaseRecord>();
   readonly collected: (readonly string[])[] = [];
   #markers = 0;
   readonly states = new Map<string, StateRoot>();
-  /** The migration driver's book, by grant. `bootId`: it was spent in that boot. */
+  /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
   readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
   readonly routes = new Map<string, Route>();
-  /** Route to what was staged for it last and is not served yet. */
+  /** For each route, the latest staged version that is not served yet. */
   readonly staged = new Map<string, StagedRoute>();
-  /** What a proxy that lags has accepted and does not serve yet. */
+  /** Routes that a lagging proxy has accepted but does not serve yet. */
   readonly accepted = new Map<string, StagedRoute>();
   readonly activations = new Map<string, Activation>();
   /** The fleet that minted each activation. */
@@ -99,34 +101,34 @@ export class World {
   readonly processes = new Map<string, Process>();
   readonly jobRuns: SimulatedRun[] = [];
   readonly projections = new Map<IncarnationKey, Projection>();
-  /** The executable of each incarnation, as it was published first. */
+  /** The executable of each incarnation, as first published. */
   readonly sealedAs = new Map<IncarnationKey, string>();
   readonly spent = new Set<string>();
   readonly frozen = new Map<string, { by: string; reason: string } | 'unreadable'>();
   readonly held: World['frozen'] = new Map();
-  /** What cannot be looked at now, as `process app`. */
+  /** What is unreadable now, with keys such as `process app`. */
   readonly unreadable = new Set<string>();
   /** Targets whose builds take minutes. */
   readonly slowBuilds = new Set<string>();
-  /** How often a driver looked at a process. */
+  /** How many times a driver inspected a process. */
   looks = 0;
-  /** Targets whose processes lie on a disk that does not answer: a look at them never comes back. */
+  /** Targets whose processes are on an unresponsive disk. Inspecting them never returns. */
   readonly stuck = new Set<string>();
-  /** How long one that was killed is on its way out: its connections are closed, and nothing can be read of it. */
+  /** How long a killed process takes to disappear. Meanwhile its connections are closed and it cannot be inspected. */
   endingMs = 0;
   /** How long the proxy takes to serve what it has accepted. */
   proxyLagMs = 0;
   observerUp = true;
-  /** How many observers there have been after the first. */
+  /** How many times the observer has restarted. */
   observers = 0;
-  /** What every program that is launched from now on does instead of its own. */
+  /** Overrides the behaviour of every program launched from now on. */
   mute: Behaviour | null = null;
   nextPid = 100;
   nextPort = 20_000;
   nextStage = 1;
-  /** Of other machines. */
+  /** Reboot counts of the other machines. */
   readonly #reboots = new Map<string, number>();
-  /** Listeners of the engine that lives now. */
+  /** The current engine's listeners. */
   listeners: {
     died(target: string, activation: string): void;
     companionEnded(target: string, activation: string): void;
@@ -144,7 +146,7 @@ export class World {
     this.ledger = new Ledger(time, this.pace);
   }
 
-  /** Puts something else in the place of a target's state. Answers what brings the state back. */
+  /** Replaces a target's state with another. Returns a function that puts the original back. */
   detach(target: string, instead: StateRoot = { rows: new Map(), file: new Map(), claim: null }): () => void {
     const own = this.stateOf(target);
     this.states.set(target, instead);
@@ -173,13 +175,13 @@ export class World {
     return this.routes.get(name);
   }
 
-  /** Notes a step of a move, with all that runs of the target. */
+  /** Records a step of a move, with the target's running processes. */
   moved(target: string, step: Extract<Deed, { kind: 'move' }>['step'], code: string | null = null): void {
     const own = [...this.processes.values()].filter((one) => one.treeLives && one.activation.target === target);
     this.ledger.note({ kind: 'move', target, step, code, living: own.map(({ id }) => id) });
   }
 
-  /** Ends what a process has left behind. */
+  /** Stops the child and the job that a process has left behind. */
   empty(process: Process): void {
     process.cutJob();
     if (!process.child) return;
@@ -187,7 +189,7 @@ export class World {
     this.ledger.note({ kind: 'emptied', activation: process.id });
   }
 
-  /** Ends a process of its own accord or by a signal; what it has forked lives on. */
+  /** A process exits, by itself or on a signal. Its children keep running. */
   end(process: Process, asked: boolean): void {
     if (!process.alive) return;
     process.alive = false;
@@ -209,12 +211,15 @@ export class World {
     });
   }
 
-  /** The pipe that tells of a death is held by what it forked as well: then only its parent, or a sweep, notices. */
+  /**
+   * A forked child also holds the pipe that signals the exit. Then only the parent engine notices at once, and others
+   * need a sweep.
+   */
   toldOfAfterMs(process: Process): number {
     return process.child && process.parent !== this.listeners ? this.dice.between(1, SWEEP_MS) : 1;
   }
 
-  /** Engages or clears an operator's stop. */
+  /** Engages or clears an operator's freeze or hold. */
   stop(stop: 'freeze' | 'hold', target: string, engaged: { by: string; reason: string } | 'unreadable' | null): void {
     const stops = stop === 'freeze' ? this.frozen : this.held;
     if (engaged === null) stops.delete(target);
@@ -226,12 +231,12 @@ export class World {
     return machine === 'local' ? this.time.bootId : `${machine}/boot-${this.#reboots.get(machine) ?? 0}`;
   }
 
-  /** Where an activation was started. */
+  /** The machine on which an activation was started. */
   machineOf(activation: string): string {
     return /^(.+)\//.exec(this.processes.get(activation)?.handle.identity.bootId ?? '')?.[1] ?? 'local';
   }
 
-  /** The machine starts anew: no process of it is left, and nobody hears of any death. */
+  /** Reboots the machine. All its processes are gone, and no listener is notified of their exits. */
   reboot(machine = 'local'): void {
     this.ledger.note({ kind: 'reboot' });
     if (machine === 'local') this.traffic.forget();
@@ -248,7 +253,7 @@ export class World {
     else this.#reboots.set(machine, (this.#reboots.get(machine) ?? 0) + 1);
   }
 
-  /** Whom every row of the place names; `null` when they name nobody or not the same one. */
+  /** The activation that all rows in this place name; `null` if they name none or disagree. */
   namedIn(target: string, place: 'rows' | 'file'): { activation: string; epoch: number } | null {
     const rows = [...this.stateOf(target)[place].values()];
     const first = rows[0];
@@ -257,19 +262,19 @@ export class World {
     return rows.every((row) => row.activation === activation && row.epoch === epoch) ? { activation, epoch } : null;
   }
 
-  /** Whom the target's lease names, in whichever place it moved last. */
+  /** The activation that the target's lease names, in whichever place has the newer epoch. */
   named(target: string): { activation: string; epoch: number } | null {
     const [rows, file] = [this.namedIn(target, 'rows'), this.namedIn(target, 'file')];
     const state = this.stateOf(target);
     const all = [...state.rows.values(), ...state.file.values()];
-    // A revocation names nobody, whatever an older row in the other place still says.
+    // After a revocation the lease names no activation, even if an older row in the other place still does.
     const latest = Math.max(rows?.epoch ?? 0, file?.epoch ?? 0);
     if (all.some(({ activation, epoch }) => activation === null && epoch > latest)) return null;
     return (file?.epoch ?? 0) > (rows?.epoch ?? 0) ? file : rows;
   }
 }
 
-/** Nobody listens: an engine has died and the next has not come. */
+/** No-op listeners, for the time between one engine's death and the next one's start. */
 export const silent = (): World['listeners'] => ({
   died: () => undefined,
   companionEnded: () => undefined,

@@ -45,11 +45,11 @@ export function subjectOf(action: Action): string {
 }
 
 const VERB = /up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout (?:[a-z|]| \[--all])+/;
-/** Not followed by an option: the dialog would do something else than the remedy says. */
+/** Matches only commands without a following option. Otherwise the dialog would not do what the remedy says. */
 const NAMED = new RegExp(`idunn (${VERB.source}) ([\\w:-]+)(?![\\w:-]| --)`, 'g');
 const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 
-/** The actions on `target` that a remedy names as commands. `transaction` is the one at work on it. */
+/** The actions on `target` that a remedy names as commands. `transaction` is the target's running transaction. */
 export function actionsIn(remedy: string, target: string, transaction?: string): Action[] {
   const found = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', word = '']): Action[] => {
     const isOwn = word === target || word === 'TARGET';

@@ -1,6 +1,6 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 
-/** What clients notice of the handover. */
+/** Describes how the handover affects clients. */
 export function handoverOf(plan: AnyPlanAnswer): string {
   if (plan.schema !== 'idunn.plan/v1') return 'One link is renamed. There is no gap.';
   if (plan.difference === undefined || plan.difference.down) return 'None: no process runs now.';
@@ -18,7 +18,7 @@ export interface StateEffect {
   readonly isIrreversible: boolean;
 }
 
-/** The daemon's choice of migrations, in words. */
+/** Describes the migrations that the daemon chose. */
 export function stateChanges({ transition, stateChange }: PlanAnswer): StateEffect[] {
   const migration = stateChange?.migration ?? null;
   if (migration === null || transition === undefined) return [];

@@ -2,7 +2,7 @@ import type { BatchPlan, LifeAnswer, SteerVerb } from '@idunn/client';
 import { short } from '@idunn/client/words';
 import type { ActionOf } from './action.ts';
 
-/** One request to the daemon, and the words after `idunn` that ask for the same. */
+/** One request to the daemon, and the equivalent `idunn` command-line arguments. */
 export interface Order {
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
@@ -12,7 +12,7 @@ export interface Order {
 const COMMANDS = '/v1/commands';
 const BATCHES = '/v1/batches';
 
-/** Names every commit that the plan showed, the providers' too, so a ref that moves meanwhile changes nothing. */
+/** Pins every commit that the plan showed, including the providers', so a ref that moves meanwhile has no effect. */
 export function upOrder(target: string, commit: string, batch: BatchPlan | null, noCache: boolean): Order {
   const words = ['up', target, '--ref', commit, ...(noCache ? ['--no-cache'] : [])];
   const common = { kind: 'up', ...(noCache && { noCache }) };
@@ -23,7 +23,7 @@ export function upOrder(target: string, commit: string, batch: BatchPlan | null,
   return { path: BATCHES, body: { ...common, title: `up ${target}`, targets }, words };
 }
 
-/** Names the release, because "the previous one" is another after each admission. */
+/** Pins the release, because "the previous one" changes with each admission. */
 export const rollbackOrder = (target: string, to: string): Order => ({
   path: COMMANDS,
   body: { kind: 'rollback', target, to },
@@ -36,14 +36,14 @@ export const scaleOrder = (target: string, replicas: number): Order => ({
   words: ['scale', target, String(replicas)],
 });
 
-/** `since` is that of the engaged stop which the dialog showed. */
+/** `since` is the start time of the engaged freeze or hold that the dialog showed. */
 export const stopOrder = ({ kind, verb, target }: ActionOf<'freeze' | 'hold'>, since: string | null): Order => ({
   path: '/v1/stops',
   body: { kind, target, state: verb === 'engage' ? 'engaged' : 'clear', since },
   words: [kind, verb, target ?? '--fleet'],
 });
 
-/** An advance names the revision that its dialog showed, so that it never skips a stage that nobody has seen. */
+/** An advance includes the revision that its dialog showed, so it never skips a stage that the user has not seen. */
 export const steerOrder = (target: string, verb: SteerVerb, revision: number, all: boolean): Order => ({
   path: `/v1/targets/${target}/rollout/${verb}`,
   body: verb === 'advance' ? { revision, ...(all && { all }) } : {},
@@ -52,7 +52,7 @@ export const steerOrder = (target: string, verb: SteerVerb, revision: number, al
 
 export type InUse = 'stop' | 'replace';
 
-/** A revocation is answered at once; the build's row then shows where it still runs. */
+/** A revocation returns at once. The build's row then shows where the build still runs. */
 export function lifeOrder(verb: 'revoke' | 'retire' | 'admit', life: LifeAnswer, inUse: InUse | null): Order {
   const { build, generation } = life;
   const bodies = { revoke: { waitMs: 0, ...(inUse && { inUse }) }, retire: {}, admit: { generation } };
@@ -72,7 +72,10 @@ export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'exp
   return { path: COMMANDS, body: { kind, transaction }, words: [kind, transaction] };
 }
 
-/** The order as it is sent. Stops, lives of builds and a batch's cancel take no id: a repeat changes nothing. */
+/**
+ * The order as it is sent. Freezes, holds, build lifecycle changes and batch cancellations are idempotent, so they take
+ * no id.
+ */
 export function completed({ path, body, words }: Order, operationId: string, typed: string): Order {
   const reason = typed.replaceAll(/\p{Cc}+/gu, ' ').trim();
   const takesId = [COMMANDS, BATCHES].includes(path) || words[0] === 'rollout';
@@ -88,7 +91,7 @@ export const commandLine = (words: readonly string[]): string =>
     .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
     .join(' ');
 
-/** The form that the daemon asks of a session: the time, then 16 random bytes. */
+/** The id format that the daemon requires from a session: the time, then 16 random bytes. */
 export function operationIdAt(nowMs: number, random: Uint8Array): string {
   const digits = [...random].map((byte) => byte.toString(16).padStart(2, '0'));
   return `op-${Math.floor(nowMs).toString(16).padStart(12, '0')}-${digits.join('')}`;

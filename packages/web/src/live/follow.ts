@@ -3,9 +3,9 @@ import { stream } from '../api.ts';
 import { after, browserNow, setDaemonTime } from '../clock.ts';
 import type { LiveStore } from './store.ts';
 
-/** The daemon speaks every 2 s. */
+/** The daemon sends a message every 2 s. */
 const SILENCE_LIMIT_MS = 6_000;
-/** The leading tab tells of a silent daemon, or of a failed try, within this. */
+/** The leading tab reports a silent daemon or a failed attempt within this time. */
 const LEADER_SILENCE_LIMIT_MS = 10_000;
 const LEADER_GONE: RefusalAnswer = {
   code: 'daemon-unreachable',
@@ -17,8 +17,9 @@ const PAUSED: RefusalAnswer = { ...LEADER_GONE, reason: 'this tab was paused' };
 type News = { readonly message: LiveMessage } | { readonly lost: RefusalAnswer };
 
 /**
- * Keeps `store` equal to the daemon's status until `signal` aborts. A browser has six connections to the daemon for all
- * its tabs, so one tab leads: it reads the stream and passes it on. The highest term leads, which is the newest tab's.
+ * Keeps `store` in sync with the daemon's status until `signal` aborts. A browser allows six connections to the daemon
+ * across all tabs, so one leading tab reads the stream and relays it. The tab with the highest term leads, which is the
+ * newest tab.
  */
 export function followInto(store: LiveStore, signal: AbortSignal): void {
   const tabs = new BroadcastChannel('idunn.live/v1');
@@ -39,7 +40,7 @@ export function followInto(store: LiveStore, signal: AbortSignal): void {
   const lead = (): void => {
     stop();
     leading = new AbortController();
-    // The fraction parts two tabs that begin in the same millisecond.
+    // The random fraction breaks the tie between two tabs that start in the same millisecond.
     term = Math.max(term + 1, browserNow()) + (crypto.getRandomValues(new Uint16Array(1))[0] ?? 0) / 65_536;
     const tell = (news: News): void => {
       take(news);
@@ -79,7 +80,7 @@ export function followInto(store: LiveStore, signal: AbortSignal): void {
   };
   addEventListener('pagehide', leave, { signal });
   addEventListener('pageshow', ({ persisted }) => persisted && lead(), { signal });
-  // A browser may freeze a hidden tab. Its title stays in sight, and its connection would stay taken.
+  // A browser may freeze a hidden tab. Its title stays visible, and it would keep its connection occupied.
   document.addEventListener('freeze', leave, { signal });
   document.addEventListener('resume', lead, { signal });
   signal.addEventListener('abort', () => {

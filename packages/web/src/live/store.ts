@@ -2,18 +2,18 @@ import type { FleetStatus, LiveMessage, RefusalAnswer, TargetStatus } from '@idu
 
 export type LiveConnection =
   | { readonly state: 'connecting' | 'live' }
-  /** `since`: when the copy was last known to be whole; `null` if it never was. */
+  /** `since` is when the copy was last known to be complete; `null` if it never was. */
   | { readonly state: 'stale'; readonly since: string | null; readonly why: RefusalAnswer };
 
 /** The page's copy of the status. Each field is replaced when it changes, so readers compare by identity. */
 export class LiveStore {
   fleet: FleetStatus | null = null;
   connection: LiveConnection = { state: 'connecting' };
-  /** By name. */
+  /** Sorted by name. */
   targets: readonly TargetStatus[] = [];
   names: readonly string[] = [];
   #byName = new Map<string, TargetStatus>();
-  /** Messages since the last complete one. Half a copy is never shown: it would hide services. */
+  /** Messages since the last complete one. A partial copy is never shown, because it would hide services. */
   #pending: LiveMessage[] = [];
   #wholeAt: string | null = null;
   readonly #readers = new Set<() => void>();

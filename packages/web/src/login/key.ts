@@ -1,11 +1,11 @@
 import type { RefusalAnswer } from '@idunn/client';
 
 /**
- * The half of the credential that is no cookie. A cookie also goes to other ports of this host; the storage is this
- * origin's alone, and all its tabs share it.
+ * The half of the credential that is not a cookie. A cookie is also sent to other ports of this host. Local storage is
+ * private to this origin, and shared by all its tabs.
  */
 const STORED_AS = 'idunn.session-key';
-/** Where the browser refuses its storage, the login lasts as long as the tab. */
+/** If the browser denies access to storage, the login lasts only as long as the tab. */
 let unstored: string | null = null;
 
 export function sessionKey(): string | null {

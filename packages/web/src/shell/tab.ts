@@ -8,7 +8,7 @@ const ICONS = {
   calm: new URL('./icons/calm.svg', import.meta.url),
   attention: new URL('./icons/attention.svg', import.meta.url),
   failed: new URL('./icons/failed.svg', import.meta.url),
-  // It is needed when the daemon cannot send it.
+  // Inlined, because this icon is needed when the daemon cannot serve it.
   stale: new URL('./icons/stale.svg?inline', import.meta.url),
 };
 
@@ -28,7 +28,10 @@ function troubleOf(live: LiveStore): string {
   return parts.join(', ');
 }
 
-/** Keeps the tab's title and icon on the fleet's trouble, so that a tab in the background shows it. Answers it. */
+/**
+ * Shows the fleet's problems in the tab's title and icon, so they are visible from a background tab. Returns their
+ * summary.
+ */
 export function useTab(view: string): string {
   const state = useLive((live) => live.connection.state);
   const fleet = useLive((live) => live.fleet?.fleet);

@@ -16,21 +16,21 @@ export type Incoming =
 
 export type IncomingType = Incoming['type'];
 
-/** A message that was checked, with what its header says. */
+/** A verified message, with the fields of its header. */
 export interface Received {
   readonly message: Incoming;
   readonly requestId: string;
   readonly sequence: number;
 }
 
-/** What the program sends beside its presence. */
+/** What the program sends besides its presence. */
 export type OutgoingType = 'proof' | 'echoed' | 'relinquished' | 'withdrawn' | 'granted' | 'first-write';
 
 const CHALLENGE = /^[0-9a-f]{64}$/;
 
 /**
- * Reads one line. Throws when the message is not the authority's word to this activation on this fleet and machine:
- * signature, schema, audience and subject (I5). The sequence is the session's to check.
+ * Parses one line. Throws unless the signature, schema, audience and subject show a message from the authority to this
+ * activation on this fleet and machine (I5). The session checks the sequence.
  */
 export function readMessage(line: unknown, launch: LaunchDocument, authority: KeyObject): Received {
   const shape = new FieldReader(line, 'message');

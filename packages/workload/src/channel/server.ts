@@ -9,7 +9,7 @@ import { ChannelSession, type Commands, type SessionIdentity } from './session.t
 
 /** Connections that may be open at once, proven or not. */
 const CONNECTION_LIMIT = 8;
-/** How long the other side may take to prove itself. */
+/** How long the peer may take to authenticate. */
 const PROOF_LIMIT_MS = 5_000;
 
 interface Line {
@@ -17,7 +17,7 @@ interface Line {
   readonly session: ChannelSession;
 }
 
-/** Listens on `channel.sock`. The newest connection that proved itself is the one that counts. */
+/** Listens on `channel.sock`. Only the most recently authenticated connection counts. */
 export class ChannelServer {
   readonly #identity: Omit<SessionIdentity, 'counterChallenge'>;
   readonly #commands: Commands;
@@ -64,7 +64,7 @@ export class ChannelServer {
     if (this.#current !== null) writeLine(this.#current.socket, { type: 'presence', envelope: presence });
   }
 
-  /** A message that answers nothing. */
+  /** Sends a message that is not a reply. */
   announce(type: OutgoingType, fields: JsonObject): void {
     this.#current?.session.send(type, fields, `${type}-${++this.#unsolicited}`);
   }

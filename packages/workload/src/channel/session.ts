@@ -8,9 +8,9 @@ import { type Incoming, type OutgoingType, type Received, readMessage, signMessa
 /** What the program does for the authority, once both sides are proven. */
 export interface Commands {
   readonly echo: () => Readonly<Record<string, string | null>>;
-  /** Calls `done` when the writes in flight have ended: before it returns, when there are none. */
+  /** Calls `done` when the writes in flight have finished. If there are none, it does so before returning. */
   readonly relinquish: (request: Relinquishment, done: (lastWriteAtMs: number | null) => void) => void;
-  /** Answers whether the program writes now. */
+  /** Returns whether the program may write now. */
   readonly withdraw: (relinquishId: string) => boolean;
   /** Called after `granted` was sent. */
   readonly grant: (grant: GrantedLease) => void;
@@ -18,7 +18,7 @@ export interface Commands {
   readonly welcomed: () => void;
 }
 
-/** Whom a session speaks for. */
+/** The identity that a session represents. */
 export interface SessionIdentity {
   readonly launch: LaunchDocument;
   readonly key: KeyPair;
@@ -29,7 +29,9 @@ export interface SessionIdentity {
 
 type Stage = 'silent' | 'challenged' | 'proven';
 
-/** One connection of the authority, from its first word. Commands count only after the mutual proof (I5). */
+/**
+ * One connection from the authority, from its first message on. Commands are accepted only after the mutual proof (I5).
+ */
 export class ChannelSession {
   readonly #identity: SessionIdentity;
   readonly #authority;
@@ -57,7 +59,7 @@ export class ChannelSession {
     return this.#stage === 'proven';
   }
 
-  /** One message of the other side. What does not fit is dropped, and the log says why. */
+  /** Handles one message from the peer. An invalid message is dropped, and the reason is logged. */
   receive(line: unknown): void {
     let received: Received;
     try {

@@ -2,14 +2,14 @@ import type { Socket } from 'node:net';
 
 /** The longest line of the protocol, in bytes, its newline not counted. */
 export const LINE_LIMIT_BYTES = 262_144;
-/** What may wait to be sent to a peer that does not read; beyond it the connection is given up. */
+/** The limit on bytes buffered for a peer that does not read. Beyond it, the connection is closed. */
 const OUTBOX_LIMIT_BYTES = 1_048_576;
 
 const NEWLINE = 0x0a;
 
 /**
- * Cuts a byte stream into lines of JSON. `null` for a line that is too long or no JSON: the stream cannot be trusted
- * again.
+ * Splits a byte stream into lines of JSON. Returns `null` for an overlong or invalid line, after which the stream is
+ * unusable.
  */
 export class LineReader {
   #rest: Buffer = Buffer.alloc(0);
@@ -32,7 +32,7 @@ export class LineReader {
   }
 }
 
-/** Calls `receive` with each message of a socket, in order; a broken stream ends the connection. */
+/** Calls `receive` with each message from a socket, in order. A corrupt stream closes the connection. */
 export function readLines(socket: Socket, receive: (value: unknown) => void, log: (line: string) => void): void {
   const reader = new LineReader();
   socket.on('data', (chunk) => {
@@ -44,7 +44,9 @@ export function readLines(socket: Socket, receive: (value: unknown) => void, log
   });
 }
 
-/** Sends one message; a peer that does not read is given up, because the newest word makes older ones worthless. */
+/**
+ * Sends one message. A peer that does not read is disconnected, because the newest message supersedes the older ones.
+ */
 export function writeLine(socket: Socket, value: unknown): void {
   if (socket.destroyed || !socket.writable) return;
   socket.write(`${JSON.stringify(value)}\n`);

@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { readlinkSync } from 'node:fs';
 
-/** Time, identity and chance as a port, so that tests own them. */
+/** Time, process identity and randomness as a port, so that tests can control them. */
 export interface Machine {
   /** CLOCK_MONOTONIC in milliseconds; comparable between processes of one boot. Durations use nothing else (F29). */
   monotonicMs(): number;
-  /** Calls `fire` once after `delayMs`, without keeping the program alive; the returned function withdraws it. */
+  /** Calls `fire` once after `delayMs`, without keeping the program alive. The returned function cancels the timer. */
   after(delayMs: number, fire: () => void): () => void;
-  /** The id of the process that really runs, asked anew each time: a fork changes it. */
+  /** The id of the current process. It is read each time, because a fork changes it. */
   processId(): number;
-  /** 64 hexadecimal digits that nobody could foresee. */
+  /** 64 unpredictable hexadecimal digits. */
   randomHex(): string;
 }
 

@@ -1,8 +1,8 @@
-/** The running program as a port: its environment, its end and its log. */
+/** The running program as a port: its environment, its exit and its log. */
 export interface Program {
   environment(name: string): string | undefined;
   readonly pid: number;
-  /** Calls `fire` when the program is asked to end (SIGTERM, or SIGINT at a terminal and on Windows). */
+  /** Calls `fire` when the program is asked to stop (SIGTERM, or SIGINT at a terminal and on Windows). */
   onTermination(fire: () => void): void;
   exit(code: number): void;
   log(line: string): void;

@@ -1,16 +1,16 @@
 import { FieldReader, ShapeError, textItem } from '../words/shape.ts';
 
-/** How a program that knows nothing of Idunn is looked at, every slot filled. */
+/** How to probe a program that knows nothing of Idunn, with every slot filled in. */
 export interface AttendedContract {
   readonly probe: AttendedProbe;
-  /** From the end of one probe to the begin of the next. */
+  /** From the end of one probe to the start of the next. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
   /** Good readings in a row that make it `active`. */
   readonly successes: number;
   /** Bad readings in a row that make it `degraded`. */
   readonly failures: number;
-  /** What the recipe declares and it cannot say itself. */
+  /** The capabilities that the recipe declares, which the program cannot report itself. */
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
 }
 
@@ -20,7 +20,7 @@ export type AttendedProbe =
       readonly method: string;
       readonly path: string;
       readonly statuses: readonly number[];
-      /** Text that a good body contains; `null`: any body will do. */
+      /** Text that a good body must contain. `null` accepts any body. */
       readonly body: string | null;
       readonly headers?: Readonly<Record<string, string>>;
     }

@@ -11,7 +11,7 @@ export const SOCKET_PATH_LIMIT_BYTES = 107;
 const OTHERS = 0o077;
 const SECRET_LIMIT_BYTES = 1_048_576;
 
-/** What one activation directory gives its program. */
+/** What a program gets from its activation directory. */
 export interface LoadedActivation {
   readonly launch: LaunchDocument;
   /** The activation's key first, then the service signer: the order of a presence's signatures. */
@@ -21,8 +21,8 @@ export interface LoadedActivation {
 }
 
 /**
- * Reads an activation directory whole; nothing is taken from a directory of another activation (I5). `publicId` is the
- * value of IDUNN_ACTIVATION, if there is one. Throws `IdunnError`.
+ * Reads a whole activation directory. It refuses the directory of another activation (I5). `publicId` is the value of
+ * IDUNN_ACTIVATION, if set. Throws `IdunnError`.
  */
 export function readActivation(directory: string, publicId: string | undefined): LoadedActivation {
   const launch = readLaunch(join(directory, 'launch.json'));
@@ -41,7 +41,7 @@ export function readActivation(directory: string, publicId: string | undefined):
   };
 }
 
-/** Beyond the limit the kernel refuses the address, or another program might cut it short. */
+/** Beyond the limit, the kernel refuses the address, or another program might truncate it. */
 export function refuseLongSocketPath(path: string): void {
   const bytes = Buffer.byteLength(path);
   if (ON_WINDOWS || bytes <= SOCKET_PATH_LIMIT_BYTES) return;
@@ -67,7 +67,7 @@ function readKey(path: string): KeyPair {
   }
 }
 
-/** A credential counts only while nobody else can read it. On Windows the agent’s access list sees to that. */
+/** Refuses a credential that other users can read. On Windows, the agent’s access list ensures that they cannot. */
 function readPrivate(path: string): string {
   const status = statSync(path, { throwIfNoEntry: false });
   if (status === undefined) throw new IdunnError('workload-launch-invalid', `${path} is missing`);

@@ -15,7 +15,7 @@ export interface StoreLocation {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
-  /** From `listen`: the Unix socket that serves in the port's place. `net.connect` takes the whole as it is. */
+  /** Set by `listen`: the Unix socket used instead of the port. The whole object can be passed to `net.connect`. */
   readonly path?: string;
 }
 
@@ -26,7 +26,7 @@ export interface PeerKey {
   readonly publicKey: string;
 }
 
-/** What the authority says about this launch, once its signature was checked. */
+/** The authority's description of this launch, after its signature was verified. */
 export interface LaunchDocument {
   readonly audience: Audience;
   readonly target: string;
@@ -36,7 +36,7 @@ export interface LaunchDocument {
   /** `null` for the observer itself. */
   readonly observer: (PeerKey & { readonly socket: string }) | null;
   readonly endpoint: Endpoint | null;
-  /** The Unix socket on which the program serves in the place of the endpoint's port. */
+  /** The Unix socket on which the program serves instead of the endpoint's port. */
   readonly socket?: string | null;
   /** The commit that was built. */
   readonly revision: string;
@@ -47,13 +47,15 @@ export interface LaunchDocument {
     readonly stores: readonly StoreLocation[];
   } | null;
   readonly presenceEveryMs: number;
-  /** `null` where the program speaks for itself. */
+  /** `null` if the program reports its own presence. */
   readonly attended: AttendedContract | null;
   /** Names; each is a file `secrets/NAME`. */
   readonly secrets: readonly string[];
 }
 
-/** Reads `launch.json`'s value. Throws `ShapeError`, `SyntaxError` or `TypeError` for what is no launch document. */
+/**
+ * Parses the value of `launch.json`. Throws `ShapeError`, `SyntaxError` or `TypeError` if it is not a launch document.
+ */
 export function readLaunchDocument(value: unknown): LaunchDocument {
   const { envelope, payload } = readEnvelope(value);
   const launch = readPayload(new FieldReader(payload, 'launch'));

@@ -1,12 +1,17 @@
-/** Shorter values are words of every text; blotting them out would only point at them. */
+/** Shorter values occur in ordinary text, so redacting them would only reveal them. */
 const REDACTABLE_CHARACTERS = 6;
-/** An imported env file makes secrets of its plain settings too. Hiding these words would only garble every log. */
+/**
+ * An imported env file turns its plain settings into secrets too. Redacting these words would only garble every log.
+ */
 const COMMON_WORD = /^(?:production|development|staging|preview|localhost|127\.0\.0\.1|0\.0\.0\.0|(?:en|dis)abled)$/i;
 const PLAIN_SETTING = /(?:^|_)(?:ENV|ENVIRONMENT|LOG_LEVEL|LOG_CHANNEL|TZ|TIMEZONE|LANG|LOCALE|DRIVER|DB_CONNECTION)$/;
 const PLAIN_VALUE = /^[A-Za-z/_-]{1,32}(?:\.UTF-8)?$/;
 const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
-/** What may be printed of a secret: the whole, also percent-encoded, each line, each JSON string, a URL's password. */
+/**
+ * The forms in which a secret might be printed: whole, percent-encoded, each line, each JSON string, or a URL's
+ * password.
+ */
 export function textsOf(secret: string, name: string): readonly string[] {
   if (PLAIN_SETTING.test(name) && !/KEY|PASS|SECRET|TOKEN/.test(name) && PLAIN_VALUE.test(secret.trim())) return [];
   const inUrl = encodeURIComponent(secret.trim().toWellFormed());
@@ -21,7 +26,7 @@ function stringsIn(json: string): readonly string[] {
   try {
     JSON.parse(json.trim(), (_, value: unknown) => typeof value === 'string' && strings.push(value));
   } catch {
-    // Most secrets are no JSON.
+    // Most secrets are not JSON.
   }
   return strings;
 }

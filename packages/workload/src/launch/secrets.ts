@@ -1,12 +1,12 @@
 import { IdunnError } from '../errors.ts';
 import { textsOf } from './secret-texts.ts';
 
-/** The secrets of a launch: read when asked for, and never let into a log or a presence again (F30). */
+/** The secrets of a launch. Each is read on demand, and then redacted from logs and presences (F30). */
 export class Secrets {
   readonly #names: ReadonlySet<string>;
   readonly #read: (name: string) => string;
   readonly #values = new Map<string, string>();
-  /** Longest first, so that a text which is part of another does not leave the rest of it standing. */
+  /** Longest first, so that redacting a substring does not leave the rest of a longer text visible. */
   readonly #hidden: (readonly [text: string, name: string])[] = [];
 
   constructor(names: readonly string[], read: (name: string) => string) {

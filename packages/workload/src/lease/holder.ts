@@ -15,7 +15,7 @@ import {
   writingEpoch,
 } from './lease.ts';
 
-/** How soon a row that could not be read is asked for again. */
+/** The delay before retrying a lease row that could not be read. */
 const ROW_RETRY_MS = 100;
 
 export interface GrantedLease {
@@ -26,14 +26,14 @@ export interface GrantedLease {
 export type Relinquishment = {
   readonly requestId: string;
   readonly epoch: number;
-  /** How long to wait for the consequence, `null` without end. */
+  /** How long to wait for the handover's result. `null` means no limit. */
   readonly termMs: number | null;
 };
 
 export interface LeaseEvents {
-  /** A new grant was taken and every open store names it. */
+  /** A new grant was accepted, and every open store's lease row names it. */
   readonly granted: (grant: GrantedLease) => void;
-  /** Whether it may write has changed in another way. */
+  /** The permission to write has changed for any other reason. */
   readonly changed: () => void;
   /** The first commit under an epoch. */
   readonly firstWrite: (epoch: number, atMs: number) => void;
@@ -97,7 +97,8 @@ export class LeaseHolder implements Permit {
   }
 
   /**
-   * Takes a grant; the row is looked at before the program is told. Answers whether the message was for this program.
+   * Accepts a grant. The row is checked before the program is notified. Returns whether the message was for this
+   * program.
    */
   grant(grant: GrantedLease): 'taken' | 'stale' {
     if (grant.stateId !== this.#stateId) return 'stale';
@@ -118,8 +119,8 @@ export class LeaseHolder implements Permit {
   }
 
   /**
-   * From this call on new writes are refused before effect. Guarded writes are synchronous, so none is in flight here.
-   * Answers whether that epoch was held.
+   * From this call on, new writes are refused before effect. Guarded writes are synchronous, so none is in flight here.
+   * Returns whether that epoch was held.
    */
   relinquish(request: Relinquishment): boolean {
     if (this.#lease.kind === 'none') this.#stopTimer(); // A grant that is still being looked at is off as well.
@@ -132,7 +133,7 @@ export class LeaseHolder implements Permit {
     return true;
   }
 
-  /** The handover is off. Answers whether this program writes now. */
+  /** The handover was cancelled. Returns whether this program may write now. */
   withdraw(relinquishId: string): boolean {
     if (isWithdrawn(this.#lease, relinquishId)) this.#resume();
     return this.epoch !== null;
@@ -161,13 +162,13 @@ export class LeaseHolder implements Permit {
     this.#events.granted(grant);
   }
 
-  /** A read suffices to answer a grant: every write compares again in its own transaction. */
+  /** A plain read is enough to accept a grant, because every write compares again in its own transaction. */
   #agrees(store: ConnectionStore, epoch: number): boolean {
     const row = store.connection.row();
     return row?.epoch === epoch && row.activation === this.#activation && row.stateId === this.#stateId;
   }
 
-  /** Goes on only if every open store, read inside a writing transaction, still names this activation (I1). */
+  /** Resumes writing only if every open store, read inside a write transaction, still names this activation (I1). */
   #resume(): void {
     if (this.#lease.kind !== 'relinquished') return;
     const grant = this.#grantOf(this.#lease.epoch);
@@ -179,7 +180,7 @@ export class LeaseHolder implements Permit {
     }
   }
 
-  /** A row that cannot be read is neither a yes nor a no (I10): nothing changes, and it is asked again soon. */
+  /** An unreadable row is neither a yes nor a no (I10). Nothing changes, and the read is retried soon. */
   #askAgain(error: unknown, ask: () => void): void {
     this.#events.log(`the lease row cannot be read: ${messageOf(error)}`);
     this.#stopTimer();

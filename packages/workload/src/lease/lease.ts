@@ -1,18 +1,21 @@
 /**
- * What this program knows about its permission to write. Knowing is not having: each write still compares the row in
- * its own transaction (I1). Pure: the same lease and event always give the same lease.
+ * What this program knows about its permission to write. This alone permits nothing: each write still compares the row
+ * in its own transaction (I1). The transitions are pure.
  */
 export type Lease =
-  /** It may not write. Only a grant above `floor` changes that: the row, or a later grant, has spoken (I1, I5). */
+  /**
+   * The program may not write. Only a grant above `floor` changes that, because the row or a later grant has ruled out
+   * lower epochs (I1, I5).
+   */
   | { readonly kind: 'none'; readonly floor: number }
   | { readonly kind: 'writing'; readonly epoch: number }
-  /** Asked to step aside. It goes on only if the row, read again, still names it. */
+  /** The program was asked to give up the lease. It resumes only if the row, read again, still names it. */
   | {
       readonly kind: 'relinquished';
       readonly epoch: number;
       /** Request id of the newest `relinquish`. */
       readonly by: string;
-      /** Monotonic; `null` has no term. */
+      /** Monotonic time. `null` means no term. */
       readonly termEndsAtMs: number | null;
     };
 
@@ -20,7 +23,7 @@ export const NO_LEASE: Lease = { kind: 'none', floor: 0 };
 
 export type GrantAnswer =
   | { readonly kind: 'take'; readonly next: Lease }
-  /** Written under already: a daemon that was restarted says so again. */
+  /** The program already writes under this epoch. A restarted daemon repeats its grant. */
   | { readonly kind: 'repeat' }
   /** The epoch of a lease that was relinquished: the row decides, as with a withdrawal. */
   | { readonly kind: 'resume' }
@@ -34,7 +37,7 @@ export function onGrant(lease: Lease, epoch: number): GrantAnswer {
   return { kind: lease.kind === 'writing' ? 'repeat' : 'resume' };
 }
 
-/** A relinquish of what is not held changes nothing; a repeat takes the newest id and term. */
+/** Relinquishing an epoch that is not held changes nothing. A repeat uses the newest id and term. */
 export function onRelinquish(
   lease: Lease,
   request: { readonly epoch: number; readonly by: string; readonly termEndsAtMs: number | null },
@@ -43,7 +46,7 @@ export function onRelinquish(
   return { kind: 'relinquished', ...request };
 }
 
-/** Whether a `withdraw` means the relinquish that is in force. */
+/** Whether a `withdraw` refers to the current relinquish. */
 export const isWithdrawn = (lease: Lease, relinquishId: string): boolean =>
   lease.kind === 'relinquished' && lease.by === relinquishId;
 
@@ -54,7 +57,7 @@ export const isTermOver = (lease: Lease, nowMs: number): boolean =>
 export const onStillNamed = (lease: Lease): Lease =>
   lease.kind === 'relinquished' ? { kind: 'writing', epoch: lease.epoch } : lease;
 
-/** The row named somebody else: final until a higher epoch is granted (I1). */
+/** The row named another activation. This is final until a higher epoch is granted (I1). */
 export function onRowRefused(lease: Lease, epoch: number): Lease {
   const held = lease.kind === 'none' ? lease.floor : lease.epoch;
   return held > epoch ? lease : { kind: 'none', floor: epoch };

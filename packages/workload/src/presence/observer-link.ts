@@ -6,7 +6,7 @@ import type { Envelope } from '../words/envelope.ts';
 const FIRST_WAIT_MS = 50;
 const LONGEST_WAIT_MS = 5_000;
 
-/** The connection to the observer's socket: reconnects for ever, with a wait that doubles. */
+/** The connection to the observer's socket. It reconnects forever, with exponential backoff. */
 export class ObserverLink {
   readonly #path: string;
   readonly #machine: Machine;
@@ -19,7 +19,7 @@ export class ObserverLink {
   #stopped = false;
   #lastRefusal = '';
 
-  /** `connected` is called each time that the observer can be spoken to anew. */
+  /** `connected` is called after each successful connection to the observer. */
   constructor(path: string, machine: Machine, connected: () => void, log: (line: string) => void) {
     this.#path = path;
     this.#machine = machine;
@@ -62,7 +62,7 @@ export class ObserverLink {
     this.#waitMs = Math.min(this.#waitMs * 2, LONGEST_WAIT_MS);
   }
 
-  /** Answers are hints for the log: each new refusal once. */
+  /** The observer's replies are only hints for the log. Each new refusal is logged once. */
   #hear(value: unknown): void {
     const { type, code, reason } = (value ?? {}) as { type?: unknown; code?: unknown; reason?: unknown };
     const refusal = type === 'presence-refused' ? `${String(code)}: ${String(reason)}` : '';

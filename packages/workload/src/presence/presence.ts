@@ -8,7 +8,7 @@ export interface Capability {
   readonly schema: string;
 }
 
-/** What a program says about itself at one moment. */
+/** What a program reports about itself at one moment. */
 export interface Word {
   readonly state: PresenceState;
   /** The lease epoch that it writes under; `null` while it may not write. */
@@ -20,7 +20,7 @@ export interface Word {
   readonly detail: string;
 }
 
-/** Who says it. */
+/** The identity that a presence is signed for. */
 export interface Speaker {
   readonly audience: Audience;
   readonly target: string;
@@ -34,7 +34,7 @@ export interface Speaker {
 export const PRESENCE_SCHEMA = 'idunn.presence/v1';
 const DETAIL_LIMIT_CHARACTERS = 1_000;
 
-/** One presence, signed twice: the launch that speaks, and the service that it belongs to (I4). */
+/** Signs one presence with two keys: the activation's and its service's (I4). */
 export function signPresence(speaker: Speaker, word: Word, sequence: number): Envelope {
   const { audience, target, incarnation, activation, pid, keys } = speaker;
   const payload = {

@@ -3,12 +3,11 @@ import type { Envelope } from '../words/envelope.ts';
 import { type Speaker, signPresence, type Word } from './presence.ts';
 import { repeatDelayMs } from './together.ts';
 
-/** Takes a signed presence to somebody who wants it; drops it when nobody is there. */
+/** Delivers a signed presence to one receiver, or drops it if the receiver is not connected. */
 export type PresenceSink = (presence: Envelope) => void;
 
 /**
- * Speaks for the program: on every change, again and again, and anew to each who connects; its sequence only rises
- * (I5).
+ * Sends the program's presence on every change, periodically, and to each new connection. Its sequence only rises (I5).
  */
 export class Presenter {
   readonly #speaker: Speaker;
@@ -25,7 +24,7 @@ export class Presenter {
     this.#machine = machine;
   }
 
-  /** The newest word; `null` before the first. */
+  /** The latest report, or `null` before the first. */
   get word(): Word | null {
     return this.#word;
   }
@@ -39,7 +38,7 @@ export class Presenter {
     this.again();
   }
 
-  /** The newest word with a fresh sequence, to everybody. */
+  /** Resends the latest report to every sink, with a fresh sequence. */
   again(): void {
     if (this.#word === null) return;
     const presence = signPresence(this.#speaker, this.#word, ++this.#sequence);

@@ -1,6 +1,9 @@
 import type { SqlConnection, SqliteDriver, SqlStatement } from './driver.ts';
 
-/** As much of better-sqlite3's class as is used; the program passes the class, so that the SDK depends on nothing. */
+/**
+ * The part of better-sqlite3's class that the SDK uses. The program passes the class, so that the SDK has no
+ * dependencies.
+ */
 export type BetterSqlite3 = new (
   path: string,
   options: { readonly fileMustExist: boolean; readonly timeout: number },

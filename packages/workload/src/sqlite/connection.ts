@@ -43,13 +43,13 @@ export class StoreConnection {
     return this.#raw;
   }
 
-  /** True when the file could only be read when it was opened: a program with a user of its own before its grant. */
+  /** True if the file was read-only when it was opened, as it is for a program with its own user before its grant. */
   get onlyRead(): boolean {
     return this.#onlyRead;
   }
 
   #open(): SqlConnection {
-    // Before it is opened: what may be written then is opened for writing.
+    // Check before opening: a file that is writable now will be opened for writing.
     this.#onlyRead = !isWritable(this.path);
     const raw = this.#driver.open(this.path, BUSY_TIMEOUT_MS);
     try {
@@ -63,7 +63,7 @@ export class StoreConnection {
     }
   }
 
-  /** Everything that was true at opening, again: asked before `warming` and before an echo. Throws `IdunnError`. */
+  /** Repeats every check made at opening. Called before `warming` and before an echo. Throws `IdunnError`. */
   inspect(): void {
     retryTornIndex(() => this.#inspect(this.#raw));
   }
@@ -93,7 +93,9 @@ export class StoreConnection {
     }
   }
 
-  /** A file put in the place of the open one carries another row: writes here would be seen by nobody (I1). */
+  /**
+   * A file that replaced the open one has its own lease row, and no other process would see writes to the old one (I1).
+   */
   refuseReplacedFile(): void {
     if (!this.#without.has('same-file') && !sameFile(identityAt(this.path), this.#file)) {
       throw new IdunnError('workload-store-replaced', `Another file has taken the place of the store ${this.path}`);
@@ -103,7 +105,7 @@ export class StoreConnection {
   /** Begins a read transaction. */
   beginRead(): void {
     this.#raw.exec('BEGIN');
-    // The first read takes the snapshot. Ours can be repeated, the program's cannot.
+    // The first read takes the snapshot, so do it here: the SDK's read can be retried, but the program's cannot.
     if (this.#onlyRead) this.nonce();
   }
 
@@ -130,7 +132,8 @@ export class StoreConnection {
   }
 
   /**
-   * A prepared statement, remembered by its text; `admit` may refuse a new one. The oldest is forgotten at the limit.
+   * Returns a prepared statement, cached by its text. `admit` may refuse a new one. At the limit, the oldest is
+   * evicted.
    */
   statement(sql: string, admit: () => void = () => {}): SqlStatement {
     const known = this.#statements.get(sql);
@@ -152,7 +155,7 @@ export class StoreConnection {
     this.#raw.close();
   }
 
-  /** Throws `IdunnError` when it is another file by now. */
+  /** Throws `IdunnError` if the file has been replaced. */
   reopen(): void {
     this.refuseReplacedFile();
     this.#raw = this.#open();
@@ -174,9 +177,9 @@ export class StoreConnection {
 }
 
 /**
- * Opens connections again which could only read, because their grant has opened the files: what was opened to be read
- * stays so, and SQLite would begin a reading transaction in the place of a writing one. All connections to such a file
- * are closed first, since within a process they share what they know of it. Throws what opening throws; safe to repeat.
+ * Reopens read-only connections after the grant has made their files writable. A connection opened read-only stays so,
+ * and SQLite would begin a read transaction instead of a write transaction. All connections to such a file are closed
+ * first, because within a process they share state about it. Throws any error from opening. Safe to repeat.
  */
 export function openForWriting(connections: readonly StoreConnection[]): void {
   const paths = new Set(connections.filter(({ onlyRead }) => onlyRead).map(({ path }) => path));

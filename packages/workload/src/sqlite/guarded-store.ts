@@ -11,11 +11,11 @@ export interface WriteGrant {
   readonly activation: string;
 }
 
-/** Who knows whether this program may write, and is told what became of it. */
+/** Knows whether this program may write, and receives the outcome of each write. */
 export interface Permit {
   /** The grant; throws `NotWriter` while there is none. */
   current(): WriteGrant;
-  /** The row named somebody else: never again under this epoch or a lower one. */
+  /** The row named another activation. Never write again under this epoch or a lower one. */
   refusedByRow(epoch: number): void;
   /** A guarded write was committed. */
   committed(epoch: number): void;
@@ -24,10 +24,9 @@ export interface Permit {
 export interface GuardedStore {
   readonly id: string;
   /**
-   * One guarded transaction: what `body` does is committed, durable and under this activation's lease, when this
-   * returns its result; nothing happened when it throws. Synchronous. Throws `NotWriter` before effect, `IdunnError`
-   * for a broken rule, and what `body` or SQLite threw. Only `workload-outcome-unknown` leaves open whether it was
-   * committed.
+   * Runs one guarded transaction, synchronously. If this returns, `body`'s changes are committed and durable under this
+   * activation's lease. If it throws, nothing happened, except that `workload-outcome-unknown` leaves the commit
+   * uncertain. Throws `NotWriter` before effect, `IdunnError` for a broken rule, and whatever `body` or SQLite threw.
    */
   write<T>(body: (database: GuardedDatabase) => T): T;
   /** One read transaction on a consistent snapshot; allowed at any time. */
@@ -76,7 +75,9 @@ export class ConnectionStore implements GuardedStore {
     return this.#transaction('read', () => this.connection.beginRead(), body);
   }
 
-  /** Whether the row names `grant`, read inside a writing transaction: nobody can change it at that moment. */
+  /**
+   * Whether the row names `grant`. It is read inside a write transaction, so no other process can change it meanwhile.
+   */
   isNamed(grant: WriteGrant): boolean {
     this.#refuseCarried();
     this.connection.refuseReplacedFile();
@@ -88,7 +89,7 @@ export class ConnectionStore implements GuardedStore {
     }
   }
 
-  /** The transaction first, then the comparison: a lease that moves now waits for our commit (I1). */
+  /** Begins the transaction before comparing the row, so that a lease change must wait for our commit (I1). */
   #begin(grant: WriteGrant): void {
     if (this.#without.has('compare-inside-the-transaction')) {
       this.#refuseOtherRow(grant);
@@ -100,7 +101,7 @@ export class ConnectionStore implements GuardedStore {
   }
 
   #beginImmediate(): void {
-    // SQLite would begin a reading transaction in its place.
+    // SQLite would begin a read transaction instead.
     if (this.connection.onlyRead) throw new NotWriter(`The store ${this.id} may only be read by this process`);
     this.connection.raw.exec('PRAGMA query_only=0; BEGIN IMMEDIATE');
   }
@@ -129,7 +130,7 @@ export class ConnectionStore implements GuardedStore {
     }
   }
 
-  /** `query_only` comes back before the commit, so that no instant is without a guard. */
+  /** Restores `query_only` before the commit, so that the connection is never unguarded. */
   #commit(): void {
     const guard = this.#without.has('query-only-outside') ? '' : 'PRAGMA query_only=1; ';
     try {
@@ -139,7 +140,7 @@ export class ConnectionStore implements GuardedStore {
     }
   }
 
-  /** Whatever happened, the connection ends without a transaction and `query_only`. */
+  /** Leaves the connection with no open transaction and with `query_only` on, whatever happened. */
   #settle(): void {
     const { raw } = this.connection;
     if (!this.#without.has('query-only-outside')) raw.exec('PRAGMA query_only=1');

@@ -1,7 +1,7 @@
 import { DatabaseSync } from 'node:sqlite';
 import type { SqlConnection, SqliteDriver, SqlStatement } from './driver.ts';
 
-/** The SQLite that Node brings. */
+/** Node's built-in SQLite. */
 export const nodeSqlite: SqliteDriver = {
   name: 'node:sqlite',
   open(path, busyTimeoutMs): SqlConnection {

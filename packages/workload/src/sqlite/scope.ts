@@ -6,13 +6,15 @@ import { refuseStatements } from './statements.ts';
 
 /** What a transaction's callback may use; the part that node:sqlite and better-sqlite3 have in common. */
 export interface GuardedDatabase {
-  /** One statement; remembered by its text, so preparing it again costs nothing. */
+  /** One statement. It is cached by its text, so preparing it again costs nothing. */
   prepare(sql: string): SqlStatement;
   /** One or more statements without parameters and without rows. */
   exec(sql: string): void;
 }
 
-/** The life of one transaction: each statement is scanned before it runs, and checked for what it left behind. */
+/**
+ * The scope of one transaction. Each statement is scanned before it runs, and the transaction is checked afterwards.
+ */
 export class Scope implements GuardedDatabase {
   readonly #connection: StoreConnection;
   readonly #mode: 'read' | 'write';
@@ -69,7 +71,7 @@ export class Scope implements GuardedDatabase {
     return result;
   }
 
-  /** A conflict clause, a trigger's RAISE(ROLLBACK) or a full disk ends the transaction under our feet (I1). */
+  /** A conflict clause, a trigger's RAISE(ROLLBACK) or a full disk can end the transaction unexpectedly (I1). */
   #refuseEnded(cause: unknown): void {
     if (this.#connection.raw.inTransaction() || this.#without.has('transaction-still-own')) return;
     this.#state = 'lost';

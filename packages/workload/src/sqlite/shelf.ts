@@ -55,8 +55,8 @@ export class StoreShelf {
   }
 
   /**
-   * The nonce of each SQLite store, read through every connection to it. `null` when none is open, when one cannot be
-   * trusted, or when they do not all read the same: then they are not all on the authority's database (I1).
+   * The nonce of each SQLite store, read through every connection to it. It is `null` if no connection is open, if one
+   * cannot be trusted, or if they disagree and so are not all on the authority's database (I1).
    */
   nonces(): Readonly<Record<string, string | null>> {
     const sqlite = this.#locations.filter((location) => location.kind === 'sqlite');
@@ -80,7 +80,10 @@ export class StoreShelf {
     }
   }
 
-  /** POSIX drops all of a process's locks on a file when either library closes it: neither would be guarded (I1). */
+  /**
+   * POSIX drops all of a process's locks on a file when either library closes it, so neither library's writes would be
+   * guarded (I1).
+   */
   #refuseSecondLibrary(id: string, driver: SqliteDriver): void {
     const other = this.#drivers.get(id) ?? driver.name;
     this.#drivers.set(id, other);

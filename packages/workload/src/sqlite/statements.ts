@@ -38,8 +38,8 @@ const TOKEN = new RegExp(
 type Token = { readonly kind: 'word' | 'quoted' | 'variable' | 'other'; readonly text: string };
 
 /**
- * Why `sql` may not run, or `null` when it may. `mode` is what surrounds it; `one` demands a single statement, as a
- * prepared statement is.
+ * Why `sql` may not run, or `null` if it may. `mode` is the kind of the enclosing transaction. `one` requires a single
+ * statement, as for a prepared statement.
  */
 export function refuseStatements(sql: string, mode: 'read' | 'write', one: boolean): string | null {
   if (sql.length > SQL_LIMIT_CHARS) return `a text of more than ${SQL_LIMIT_CHARS} characters; bind data as parameters`;
@@ -108,7 +108,7 @@ function refuseStatement(statement: readonly Token[], allowed: ReadonlySet<strin
   return reserved === undefined ? null : `${reserved.text} belongs to Idunn`;
 }
 
-/** `PRAGMA name` or `PRAGMA schema.name`; a quoted name is no name that is allowed. */
+/** The name in `PRAGMA name` or `PRAGMA schema.name`. A quoted name is never allowed. */
 function pragmaName(statement: readonly Token[]): string {
   const name = statement[2]?.text === '.' ? statement[3] : statement[1];
   return name?.kind === 'word' ? name.text.toLowerCase() : `"${name?.text ?? ''}"`;

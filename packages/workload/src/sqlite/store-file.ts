@@ -4,16 +4,16 @@ import { ON_WINDOWS } from '../edge/machine.ts';
 import { IdunnError } from '../errors.ts';
 import { EVERY_RULE, type Without } from './rules.ts';
 
-/** A file beyond its name. */
+/** Identifies a file independently of its name. */
 export interface FileIdentity {
   readonly device: bigint;
   readonly inode: bigint;
 }
 
 /**
- * Looks at a store's file before (and after) it is opened: an absolute path to a plain file with one link that is no
- * mount point itself, because SQLite's locks and side files follow the name, and a second name is a second database
- * (I1). Throws `IdunnError`.
+ * Checks a store's file before and after it is opened. It must be an absolute path to a regular file that has one link
+ * and is not itself a mount point. SQLite's locks and side files follow the name, so a second name would be a second
+ * database (I1). Throws `IdunnError`.
  */
 export function inspectStoreFile(
   path: string,
@@ -37,7 +37,7 @@ export function inspectStoreFile(
   return identityOf(status);
 }
 
-/** What the path names at this moment; `null` when it names nothing. One system call: asked before every write. */
+/** The file that the path names now, or `null`. It makes only one system call, because it runs before every write. */
 export function identityAt(path: string): FileIdentity | null {
   const status = statSync(path, { bigint: true, throwIfNoEntry: false });
   return status === undefined ? null : identityOf(status);
@@ -46,9 +46,7 @@ export function identityAt(path: string): FileIdentity | null {
 export const sameFile = (left: FileIdentity | null, right: FileIdentity | null): boolean =>
   left !== null && right !== null && left.device === right.device && left.inode === right.inode;
 
-/**
- * True when one of this process's open descriptors is the file; where the system shows none, nothing contradicts it.
- */
+/** Whether this process has the file open. Also true if the system cannot list descriptors. */
 export function isOpenHere(file: FileIdentity): boolean {
   if (ON_WINDOWS) return true;
   let names: readonly string[];

@@ -1,13 +1,16 @@
-/** Tries of one read. Each fails only when it meets a commit; a writer that died in one fails them all. */
+/**
+ * The limit on attempts for one read. An attempt fails only if it races a commit, but a writer that died mid-commit
+ * fails them all.
+ */
 const TRIES = 100;
 /** By number for node:sqlite, and by name for better-sqlite3. */
 const TORN_INDEX: ReadonlySet<unknown> = new Set([264, 'SQLITE_READONLY_RECOVERY', 1288, 'SQLITE_READONLY_CANTINIT']);
 
 /**
- * Repeats a read that raced a commit in the WAL index. A connection that may write resolves such a race under a lock.
- * A read-only one, as of a candidate with its own user, gets an error although the commit has ended by then:
- * `RECOVERY` if it read a half-written header, and `CANTINIT` if every read mark is newer than the header that it read
- * (`walTryBeginRead` in SQLite's `wal.c`). `read` must have no effect.
+ * Retries a read that raced a commit in the WAL index. A writable connection resolves such a race under a lock. A
+ * read-only one, such as that of a candidate with its own user, gets an error even though the commit has finished. It
+ * gets `RECOVERY` if it read a half-written header, and `CANTINIT` if every read mark is newer than that header
+ * (`walTryBeginRead` in SQLite's `wal.c`). `read` must have no side effects.
  */
 export function retryTornIndex<T>(read: () => T): T {
   for (let tried = 1; ; tried += 1) {

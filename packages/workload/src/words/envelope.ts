@@ -2,7 +2,7 @@ import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign, ve
 import { canonicalJson, type JsonObject } from './json.ts';
 import { FieldReader } from './shape.ts';
 
-/** The fleet and machine that a message is meant for; it is worth nothing elsewhere (I5). */
+/** The fleet and machine that a message is for. It is invalid anywhere else (I5). */
 export interface Audience extends JsonObject {
   readonly fleet: string;
   readonly machine: string;
@@ -56,13 +56,13 @@ export function signEnvelope(payload: unknown, keys: readonly KeyPair[], payload
   };
 }
 
-/** True when `publicKey` made one of the signatures. The key id in the envelope is a hint, never an authority. */
+/** Whether `publicKey` made one of the signatures. The key id in the envelope is only a hint, and is never trusted. */
 export function signedBy(envelope: Envelope, publicKey: KeyObject): boolean {
   const encoded = preAuthEncoding(envelope.payloadType, Buffer.from(envelope.payload, 'base64'));
   return envelope.signatures.some(({ sig }) => verify(null, encoded, publicKey, Buffer.from(sig, 'base64')));
 }
 
-/** Throws `ShapeError` or `SyntaxError` for what is no envelope of ours. */
+/** Throws `ShapeError` or `SyntaxError` if the value is not an Idunn envelope. */
 export function readEnvelope(value: unknown): { readonly envelope: Envelope; readonly payload: unknown } {
   const shape = new FieldReader(value, 'envelope');
   const envelope: Envelope = {

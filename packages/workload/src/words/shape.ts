@@ -8,7 +8,10 @@ export class ShapeError extends Error {
   }
 }
 
-/** Reads typed fields of a value from outside, one by one; unknown fields are left to later versions. */
+/**
+ * Reads typed fields of an untrusted value, one by one. Unknown fields are ignored, so that later versions can add
+ * some.
+ */
 export class FieldReader {
   readonly #value: JsonObject;
   readonly #path: string;

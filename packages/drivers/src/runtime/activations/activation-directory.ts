@@ -7,26 +7,26 @@ import { namesIn } from '../../system/files.ts';
 export const SOCKET_PATH_LIMIT_BYTES = 107;
 
 /**
- * The files that every driver gives an activation; a supervisor may add more. `directory` is the program's, and
- * belongs to its user where it has one; `own` is the authority's, and nothing that it relies on lies anywhere else.
+ * The files of one activation; a supervisor may add more. `directory` belongs to the program's user. `own` is private
+ * to Idunn and holds everything that Idunn relies on.
  */
 export interface ActivationFiles {
   readonly directory: string;
   readonly own: string;
-  /** Signed launch document; written last, so an activation that has it is whole. */
+  /** The signed launch document. It is written last, so its presence means that the activation is complete. */
   readonly launch: string;
-  /** The same for a program that speaks for itself. */
+  /** A copy of the launch document for a program that uses the SDK. */
   readonly document: string;
-  /** The activation record in an envelope of the authority: what a repeated mint answers. */
+  /** The signed activation record. A repeated mint returns it. */
   readonly activation: string;
-  /** In `directory` or in `own`: with whoever speaks for the program. */
+  /** The keys go to whichever process signs presence: the program (`directory`) or the attendant (`own`). */
   readonly keys: { readonly program: KeyFiles; readonly attendant: KeyFiles };
   readonly secrets: string;
-  /** The same again, for taking them out of what is shown, and for whoever speaks for the program. */
+  /** A private copy of the secrets, for redacting logs and for the attendant. */
   readonly keptSecrets: string;
-  /** Made by the program. */
+  /** The program creates this socket. */
   readonly socket: string;
-  /** Made by a program that serves on a Unix socket. */
+  /** A program that serves on a Unix socket creates this one. */
   readonly endpoint: string;
 }
 
@@ -48,7 +48,7 @@ export const directoryName = (activation: string): string => digestBytes(activat
 export const activationFiles = (runtime: string, activation: string): ActivationFiles =>
   filesNamed(runtime, directoryName(activation));
 
-/** The files under one name of `keptNames`, whatever activation they are of. */
+/** The files for one name that `keptNames` returned. */
 export function filesNamed(runtime: string, name: string): ActivationFiles {
   const directory = join(runtime, 'a', name);
   const own = join(runtime, 'own', name);
@@ -66,15 +66,15 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
   };
 }
 
-/** Whether the program has the activation's key, and not an attendant. */
+/** Whether the program signs its own presence, without an attendant. */
 export const speaksForItself = ({ keys }: ActivationFiles): boolean => !existsSync(keys.attendant.activation);
 
-/** The names of the activations that are kept, of daemons before this one too. */
+/** The directory names of all existing activations, including those that earlier daemons created. */
 export const keptNames = (runtime: string): Promise<readonly string[]> => namesIn(join(runtime, 'own'));
-/** Refuses a runtime directory under which no program could listen. */
+/** Refuses a runtime directory whose path is too long for a Unix socket. */
 export function checkSocketPath(socket: string): Outcome<'fits'> {
   const bytes = Buffer.byteLength(socket);
-  // A program of Windows listens on a named pipe.
+  // On Windows the program listens on a named pipe.
   if (ON_WINDOWS || bytes <= SOCKET_PATH_LIMIT_BYTES) return ok('fits');
   return refused(
     refusal(

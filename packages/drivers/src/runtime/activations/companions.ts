@@ -13,12 +13,12 @@ import {
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import { activationFiles } from './activation-directory.ts';
 
-/** The newest run of one companion. It is written after the spawn; the join itself keeps a name from running twice. */
+/** The newest run of one companion, written after the spawn. `join` itself prevents two processes of one name. */
 const runSchema = z.strictObject({
   run: z.int().positive(),
   pid: z.int(),
   proven: z.boolean(),
-  /** How it ended, where a daemon saw that. */
+  /** How the process exited, if a daemon observed it. */
   how: z.exactOptional(z.string()),
   asked: z.exactOptional(z.literal(true)),
 });
@@ -31,11 +31,14 @@ export interface CompanionContext {
   readonly tell: (event: WorkloadEvent) => void;
 }
 
-/** Counts and proves the runs of companions. When one starts again is continuity's to decide. */
+/**
+ * Counts the runs of companions and verifies each against the sealed release. The restart logic decides when one starts
+ * again.
+ */
 export class Companions implements CompanionPort {
   readonly #context: CompanionContext;
   readonly #turns = new Turns();
-  /** By their `ended`, which every view of one process shares. */
+  /** Keyed by the `ended` promise, because all objects for one process share it. */
   readonly #followed = new WeakSet<JoinedProcess['ended']>();
 
   constructor(context: CompanionContext) {
@@ -58,7 +61,7 @@ export class Companions implements CompanionPort {
       this.#follow(target, activation, process);
       const record = recordOf(process, before);
       if (record !== before) await writeRun(file, record);
-      // Also when it was proven: the first look may have come before a script's `exec`.
+      // Check again even if already proven: the first check may have run before a script's `exec`.
       const observed = await process.observe();
       if (observed.kind !== 'seen') return ok(livingRun(process, record));
       const how = mismatch(observed.value, sealed);
@@ -79,7 +82,7 @@ export class Companions implements CompanionPort {
       }
       return found;
     });
-    // Outside the turn, so that `status` answers during the grace.
+    // Wait outside the lock, so that `status` responds during the grace period.
     const answers = await Promise.all(running.map((process) => process.cutOff(graceMs)));
     const left = answers.find((answer) => answer.kind === 'unknown');
     return left === undefined ? ok('stopped') : refused(refusal('evidence-unknown', left.because));
@@ -99,7 +102,7 @@ export class Companions implements CompanionPort {
     });
   }
 
-  /** The activation's tree is gone. */
+  /** Deletes the records after the activation's process tree is gone. */
   forget(activation: string): Promise<void> {
     return this.#turns.take(activation, async () => {
       const directory = this.#directory(activation);
@@ -132,7 +135,7 @@ export class Companions implements CompanionPort {
   }
 }
 
-/** A process that no record names is the next run: a daemon died between its spawn and its record. */
+/** A process without a record counts as the next run: the daemon died between spawning and recording it. */
 const recordOf = ({ pid }: JoinedProcess, last: RunRecord | null): RunRecord =>
   last?.pid === pid ? last : { run: (last?.run ?? 0) + 1, pid, proven: false };
 
@@ -154,7 +157,7 @@ const inWords = ({ code, signal }: Exit): string =>
 
 type Observed = Extract<Awaited<ReturnType<JoinedProcess['observe']>>, { kind: 'seen' }>['value'];
 
-/** I2. */
+/** Says how the running process differs from the sealed release, or returns `null` (I2). */
 function mismatch(observed: Observed, { executable, entry }: CompanionRequest['sealed']): string | null {
   if (executable !== null && observed.executable !== executable) {
     return 'was killed, because it ran a program that is not sealed (name what a script runs with exec in becomes)';

@@ -27,16 +27,16 @@ import { removeActivation } from './retire.ts';
 import { refreshSecrets, secretsChanged, secretVariables } from './secrets.ts';
 import { withDynamicUsers } from './users.ts';
 
-/** The engine's workload port, and what the rest of the daemon asks about activations. */
+/** The engine's workload port, plus queries about activations for the rest of the daemon. */
 export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPort<Handle> {
   readonly capabilities: WorkloadCapabilities;
-  /** The TCP ports that activations and rehearsals were promised. */
+  /** The TCP ports reserved for activations and rehearsals. */
   readonly ports: Ports;
-  /** Where an activation's program listens for the authority. */
+  /** The socket on which the program accepts Idunn's connection. */
   socketPath(activation: string): string;
-  /** The activation as it was minted, from the authority's own signed record. */
+  /** Reads the activation from its signed record. */
   activation(activation: string): Promise<Outcome<Activation>>;
-  /** Documents, keys and secrets for whoever speaks for an attended program; the program itself cannot reach them. */
+  /** The directory with the attendant's documents, keys and secrets. The program cannot read it. */
   activationDirectory(activation: string): string;
   /** Whether the activation's launch document says that its program is attended. */
   isAttended(activation: string): Promise<boolean>;
@@ -45,13 +45,13 @@ export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPor
   /** Starts a further process in a living activation's tree, with its user, environment, secrets and limits. */
   join(request: JoinRequest): Promise<Outcome<JoinedProcess>>;
   redact(activation: string, text: string): Promise<string>;
-  /** Tells every process that is watched from then on, once each time that it is. */
+  /** Calls the listener each time the driver starts watching a process. */
   onWatch(listener: (handle: Handle) => void): void;
-  /** Ends watching; nothing that runs is touched. */
+  /** Stops watching. Running programs are not affected. */
   close(): void;
 }
 
-/** Makes a whole workload driver of a supervisor, by adding keys, signed documents, secrets, ports and logs. */
+/** Builds a workload driver from a supervisor by adding keys, signed documents, secrets, ports and logs. */
 export function createWorkloadDriver<Handle extends DriverHandle>(
   options: WorkloadDriverOptions,
   supervisor: Supervisor<Handle>,
@@ -82,7 +82,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const logPath = (target: string, activation: string, process?: string): string =>
     logPathIn(options.roots.logs, target, activation, process);
 
-  /** Names the dynamic users in a request, so that from here on they are users like any other. */
+  /** Resolves the dynamic users of a request, so that later code treats them as ordinary users. */
   async function withUsers<Asked extends Pick<LaunchRequest, 'launch' | 'state'>, T>(
     target: string,
     asked: Asked,
@@ -116,7 +116,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     return prepared.ok ? supervisor.start(prepared.value) : prepared;
   }
 
-  /** Throws when the activation's tree is seen to live: retiring it would lose the means to find it. */
+  /** Throws if the activation's processes still run, because retiring deletes the records needed to find them. */
   async function retire(target: string, activation: string): Promise<void> {
     const found = await supervisor.find(target, activation);
     if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
@@ -127,7 +127,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     for (const file of [log, ...(await joinedLogs(options.roots.logs, target, activation))]) {
       logs.drop(file);
       if (started !== null) logs.finish(file, started.logLimits);
-      // Also where no start is recalled: a log outlives the runtime directory.
+      // Scrub even without a start record, because logs outlive the runtime directory.
       await scrubLogs(file, redactor);
     }
     await redactors.forget(activation);
@@ -138,7 +138,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     if (started !== null) await forgetOldLogs(dirname(log), (other) => isDirectory(filesOf(other).own));
   }
 
-  /** Processes that an earlier daemon joined to the activation still write. */
+  /** Resumes log rotation for processes that an earlier daemon added to the activation. */
   async function keepJoinedLogs({ target, activation }: Handle, limits: LogLimits): Promise<void> {
     for (const { name } of (await supervisor.joined?.(activation)) ?? []) {
       if (!isClosed) logs.keep(logPath(target, activation, name), limits);
@@ -179,7 +179,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     },
     async stop(handle, graceMs) {
       const answer = await supervisor.stop(handle, graceMs);
-      // Where one ends before the next starts, the next may have the same port.
+      // Free the port now: a successor that does not overlap may need the same one.
       if (answer.kind === 'gone') mint.ports.forget(handle.activation);
       return answer;
     },

@@ -4,7 +4,7 @@ import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idu
 import type { Activation } from '@idunn/readiness';
 import type { ProbeWords } from './probe-words.ts';
 
-/** Where the observer listens and whose word counts. */
+/** The observer's socket and the key that verifies its messages. */
 export interface ObserverEndpoint {
   readonly socket: string;
   readonly keyId: string;
@@ -12,9 +12,9 @@ export interface ObserverEndpoint {
   readonly publicKey: string;
 }
 
-/** A program that changes nothing still speaks this often, in milliseconds. */
+/** The longest interval between two presence reports. */
 const LONGEST_SILENCE_MS = 120_000;
-/** Presences within one span of freshness, so that a single lost one makes nothing stale. */
+/** Presence reports per freshness period. More than two, so that one lost report does not make the presence stale. */
 const PRESENCES_PER_FRESHNESS = 2.5;
 
 /** How often a program repeats its presence. */
@@ -25,7 +25,7 @@ export interface Minted {
   readonly activation: Activation;
   readonly request: MintRequest;
   readonly observer: ObserverEndpoint | null;
-  /** The probe with every slot filled; `null` where the program speaks for itself. */
+  /** The probe with its slots filled; `null` for a program that uses the SDK. */
   readonly probe: ProbeWords | null;
   /** Where the program serves if its recipe asks for a Unix socket. */
   readonly socket: string;
@@ -62,7 +62,7 @@ export function launchDocument(minted: Minted): JsonObject {
   };
 }
 
-/** Programs that speak for themselves are told nothing of it. */
+/** The attendant's section of the launch document. It is empty for a program that uses the SDK. */
 function attended({ health, launch }: MintRequest, probe: ProbeWords | null): JsonObject {
   if (health.kind === 'idunn' || probe === null) return {};
   const { intervalMs, timeoutMs, successes, failures } = health;

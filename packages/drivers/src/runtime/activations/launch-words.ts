@@ -13,23 +13,23 @@ import {
 } from '@idunn/release';
 import { endpointSocketIn } from './activation-directory.ts';
 
-/** What a launch contract comes to for one activation. */
+/** The command line, environment and directory of one activation. */
 export interface LaunchWords {
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;
   /** The packaged entry of an interpreted program; `null` for a packaged executable. */
   readonly entry: string | null;
   readonly cwd: string;
-  /** Of a start script that ends in `exec`. */
+  /** Set for a start script that ends in `exec`. */
   readonly becomes?: BecomingWords;
 }
 
-/** What a start script turns into; the rest of its words is the script's to say. */
+/** The program that a start script runs with `exec`. The script chooses the remaining arguments. */
 export interface BecomingWords {
   /** An interpreter, or the packaged file itself. */
   readonly program: string;
   readonly file: string;
-  /** Stands in argv for the file. */
+  /** Replaces the file in argv. */
   readonly module?: string;
 }
 
@@ -40,7 +40,7 @@ export interface LaunchInput {
   readonly activationDirectory: string;
   /** Absolute path of a file of the sealed release's artifact; an empty path names the artifact itself. */
   readonly artifactFile: (artifact: string, path: string) => string;
-  /** Files that stand for sealed ones in the program's words, by `ARTIFACT/PATH`. */
+  /** Compiled files that replace sealed ones in the command line, keyed by `ARTIFACT/PATH`. */
   readonly compiled?: Readonly<Record<string, string>>;
 }
 
@@ -80,7 +80,7 @@ export function launchWords(context: LaunchInput): Outcome<LaunchWords> {
 
 type Head = Pick<LaunchWords, 'argv' | 'cwd'>;
 
-/** The first word is the image's name or its archive. Its manager puts the image's own words there. */
+/** The first argument is the image's name or archive. The manager replaces it with the image's own command. */
 const imageHead = (program: ImageProgram, context: LaunchInput): Head => ({
   argv: [typeof program.image === 'string' ? program.image : packagedFile(program, context)],
   cwd: '/',
@@ -127,7 +127,7 @@ function fillWords(values: readonly LaunchValue[], context: LaunchInput): Outcom
   return ok(words);
 }
 
-/** One word of a contract with its slots filled. */
+/** Fills the slots in one argument or variable. */
 export function fillWord(value: LaunchValue, context: LaunchInput): Outcome<string> {
   if ('literal' in value) return ok(value.literal);
   if ('parts' in value) {

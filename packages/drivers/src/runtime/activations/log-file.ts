@@ -17,7 +17,7 @@ import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';
 import { keptValues } from './secrets.ts';
 
-/** How much of a log is looked at for its last lines, in bytes. */
+/** How many bytes are read from the end of a log to find its last lines. */
 const TAIL_BYTES = 65_536;
 /** Longest line that is shown, in characters. */
 const LINE_CHARACTERS = 2_000;
@@ -30,19 +30,20 @@ export interface LogLimits {
   readonly files: number;
 }
 
-/** The log and its rotated forerunners, newest first. */
+/** The log and its rotated files, newest first. */
 export const logFiles = (log: string, files: number): readonly string[] => [
   log,
   ...Array.from({ length: Math.max(0, files - 1) }, (_, index) => `${log}.${index + 1}`),
 ];
 
-/** A log that grew to so many times its size between two looks is not copied whole: neither time nor disk is there. */
+/**
+ * If a log grew to this multiple of its limit between two checks, only its end is copied, to save time and disk space.
+ */
 const WHOLE_UP_TO = 4;
 
 /**
- * Rotates a log that is over its size while the program goes on appending through its own descriptor: copied aside,
- * then truncated in the same breath as the last bytes were copied. Of a flood its last whole lines are kept.
- * Answers whether it did.
+ * Rotates an oversized log by copy and truncate, because the program keeps appending through its own descriptor. After
+ * a flood it keeps only the last whole lines. Returns whether it rotated.
  */
 export function rotateIfLarge(log: string, limits: LogLimits): boolean {
   const stats = statSync(log, { throwIfNoEntry: false });
@@ -66,7 +67,7 @@ export function rotateIfLarge(log: string, limits: LogLimits): boolean {
       copyFrom(descriptor, first, { flags: 'a', from: statSync(first).size, most });
     }
     ftruncateSync(descriptor, 0);
-    // Only now: a full disk must not keep the log from being emptied.
+    // Write the times after truncating, so that a full disk cannot prevent the truncation.
     writeSpans(log, [{ ...spans[0], toMs: Math.floor(stats.mtimeMs) }]);
     if (isCopied) {
       const shifted = spans.map((span) => ({ ...span, end: span.end - from }));
@@ -78,7 +79,10 @@ export function rotateIfLarge(log: string, limits: LogLimits): boolean {
   }
 }
 
-/** Where the first line begins after a place; `null` when none does: half a line may be half a secret. */
+/**
+ * The offset of the first line after `place`, or `null`. A partial line could hold part of a secret, which cannot be
+ * redacted.
+ */
 function wholeLineAfter(log: number, place: number, end: number): number | null {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   for (let at = place; at < end; at += CHUNK_BYTES) {
@@ -88,7 +92,7 @@ function wholeLineAfter(log: number, place: number, end: number): number | null 
   return null;
 }
 
-/** Copies the log from a position on, what is written meanwhile included; a flood leads no further than `most`. */
+/** Copies the log from an offset, including bytes appended meanwhile, up to `most` bytes. */
 function copyFrom(
   log: number,
   copy: string,
@@ -116,9 +120,7 @@ function renameIfThere(from: string, to: string): void {
   }
 }
 
-/**
- * Takes secret values out of text. Values are texts of one byte a character (latin1), so that nothing is re-encoded.
- */
+/** Removes secret values from text. The text is latin1 (one byte per character), so that nothing is re-encoded. */
 export interface Redactor {
   readonly longest: number;
   redact(text: string): string;
@@ -135,7 +137,7 @@ export function redactorOf(secrets: readonly SecretValue[]): Redactor {
       values.push({ name, value: Buffer.from(text, encoding).toString('latin1') });
     }
   }
-  // Longest first, so that a secret which is part of another does not leave the rest of it standing.
+  // Longest first: otherwise a secret contained in another would leave the rest of that one visible.
   values.sort((a, b) => b.value.length - a.value.length);
   return {
     longest: values[0]?.value.length ?? 0,
@@ -143,7 +145,7 @@ export function redactorOf(secrets: readonly SecretValue[]): Redactor {
   };
 }
 
-/** The last lines of a log with its secrets taken out; over a rotation when the current file is short. */
+/** The last lines of a log, redacted. Reads the rotated file too if the current one is short. */
 export async function tailOf(log: string, lines: number, redactor: Redactor): Promise<readonly string[]> {
   const current = await endOf(log);
   const older = current.bytes.length < TAIL_BYTES && !current.cut ? await endOf(`${log}.1`) : { bytes: '', cut: false };
@@ -156,7 +158,7 @@ export async function tailOf(log: string, lines: number, redactor: Redactor): Pr
     .map((line) => line.slice(0, LINE_CHARACTERS).toWellFormed());
 }
 
-/** Where the beginning is cut, half a secret may stand; it goes with the half line. */
+/** Drops the partial first line, which could hold part of a secret. */
 function fromWholeLine(bytes: string, longest: number): string {
   const newline = bytes.indexOf('\n');
   return newline === -1 ? bytes.slice(longest) : bytes.slice(newline + 1);

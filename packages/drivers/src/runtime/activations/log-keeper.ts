@@ -13,13 +13,13 @@ interface Kept {
   readonly limits: LogLimits;
   watcher: FSWatcher | null;
   withdraw: () => void;
-  /** The last span that was noted; `null`: it is to be read from the file. */
+  /** The last recorded span; `null` means read it from the file. */
   noted: LogSpan | null;
 }
 
 /**
- * Keeps the logs of running programs within their size. A silent log costs nothing; a busy one is looked at once in
- * `lookMs`, so it may grow over its limit by what is written meanwhile. Each look notes when that was written.
+ * Keeps the logs of running programs within their size limit. An idle log costs nothing. A busy one is checked every
+ * `lookMs`, so it may briefly exceed the limit. Each check records when the new bytes were written.
  */
 export class LogKeeper {
   readonly #timers: Timers;
@@ -45,7 +45,7 @@ export class LogKeeper {
     this.#kept.delete(log);
   }
 
-  /** The last look at the log of a program that has ended: a flood of its last moments does not stay. */
+  /** Rotates the log a last time after the program exits, so that a final flood does not stay on disk. */
   finish(log: string, limits: LogLimits): void {
     this.drop(log);
     try {
@@ -61,7 +61,7 @@ export class LogKeeper {
     for (const log of this.#kept.keys()) this.drop(log);
   }
 
-  /** Watches first and looks then, so that no write falls between. */
+  /** Starts watching before it checks the size, so that no write is missed. */
   #look(log: string, kept: Kept, fromMs?: number): void {
     const lookLater = (writtenMs?: number): void => {
       kept.watcher?.close();
@@ -71,12 +71,12 @@ export class LogKeeper {
     const { noted } = kept;
     kept.noted = null;
     try {
-      // NTFS tells of writes to an open file late, or not at all.
+      // NTFS reports writes to an open file late or never.
       if (ON_WINDOWS) lookLater();
       else kept.watcher = watch(log, () => lookLater(writtenAt(log))).on('error', () => lookLater());
       kept.noted = noteSpan(log, rotateIfLarge(log, kept.limits) ? null : noted, fromMs);
     } catch (error) {
-      // The operator took the log away: there is nothing to keep small. A full disk is tried again.
+      // If the operator deleted the log, stop watching it. After other errors, such as a full disk, retry.
       if (isErrno(error, 'ENOENT')) this.drop(log);
       else lookLater();
     }
@@ -87,7 +87,7 @@ function writtenAt(log: string): number | undefined {
   try {
     return statSync(log).mtimeMs;
   } catch {
-    // The next look meets the same fault.
+    // The next check handles the same error.
     return undefined;
   }
 }
@@ -96,8 +96,8 @@ function writtenAt(log: string): number | undefined {
 const CHUNK_BYTES = 32_768;
 
 /**
- * Takes the secrets out of an ended program's log and its rotated files, before the secrets themselves are removed.
- * Without a redactor nobody knows what to take out, and the logs are deleted.
+ * Redacts the logs of an exited program before its secrets are deleted. Without a redactor the secrets are unknown, so
+ * it deletes the logs.
  */
 export async function scrubLogs(log: string, redactor: Redactor | null): Promise<void> {
   if (redactor?.longest === 0) return;
@@ -115,7 +115,7 @@ async function scrub(file: string, redactor: Redactor): Promise<void> {
   const draft = `${file}.draft`;
   const target = await open(draft, 'w', 0o600);
   const spans = notedSpans(file);
-  /** A secret and what replaces it differ in length, so the spans end elsewhere. */
+  /** A secret and its replacement differ in length, so the span offsets move. */
   const moved: LogSpan[] = [];
   let changed = false;
   try {
@@ -131,7 +131,7 @@ async function scrub(file: string, redactor: Redactor): Promise<void> {
         const before = text.slice(0, held.length + span.end - position);
         moved.push({ ...span, end: written + (clean === text ? before : redactor.redact(before)).length });
       }
-      // A secret may reach into the next chunk: so much is held back.
+      // Hold back enough bytes for a secret that continues in the next chunk.
       const ready = bytesRead === 0 ? clean.length : Math.max(0, clean.length - redactor.longest);
       await target.write(Buffer.from(clean.slice(0, ready), 'latin1'));
       held = clean.slice(ready);

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { isErrno } from '../../system/errors.ts';
 import { unlinkIfThere } from '../../system/files.ts';
 
-/** Ended activations of one target whose logs are kept: what a person asks about after a bad week. */
+/** How many exited activations of a target keep their logs: enough to investigate a bad week. */
 export const KEPT_LOGS = 50;
 
-/** The log of any process of an activation, or a rotated forerunner of one. */
+/** Matches the log of any process of an activation, including rotated files. */
 const LOG_NAME = /^(?<activation>[^@]+)(?:@.+)?\.log(?:\.\d+)?(?:\.times(?:\.draft)?)?$/;
 
 /**
- * Deletes the logs in a target's directory that were written to longest ago, beyond the limit; those of activations
- * that are still there stay and are not counted. A disk that nobody looks at is not filled by deployments.
+ * Deletes the oldest logs of a target beyond `KEPT_LOGS`, so that deployments never fill the disk. Logs of existing
+ * activations stay and do not count.
  */
 export async function forgetOldLogs(directory: string, isThere: (activation: string) => boolean): Promise<void> {
   const ended = new Map<string, { readonly files: string[]; atMs: number }>();

@@ -3,8 +3,8 @@ import { isErrno } from '../../system/errors.ts';
 import { DRAFT } from '../../system/files.ts';
 
 /**
- * A program appends to its log by itself, so no line has a time of its own. What is known is kept beside the log: the
- * bytes up to `end`, from the end of the span before, were written between two times of the wall clock.
+ * A program writes its log directly, so lines have no timestamps. A side file records spans instead: the bytes from the
+ * previous span's end to `end` were written between two wall-clock times.
  */
 export interface LogSpan {
   readonly end: number;
@@ -22,7 +22,7 @@ export const timesOf = (file: string): string => `${file}.times`;
 const textOf = (spans: readonly LogSpan[]): string =>
   spans.map(({ end, fromMs, toMs }) => `${end} ${fromMs} ${toMs}\n`).join('');
 
-/** A line that a crash tore is left out, so the span after it covers its bytes. */
+/** Skips a line cut off by a crash. The next span then covers its bytes. */
 export const spansIn = (text: string): readonly LogSpan[] =>
   [...text.matchAll(/^(\d+) (\d+) (\d+)\n/gm)].map(([, end, fromMs, toMs]) => ({
     end: Number(end),
@@ -39,7 +39,7 @@ export function notedSpans(file: string): readonly LogSpan[] {
   }
 }
 
-/** The span of what a file holds beyond `last`. `fromMs`: when the first of it was seen to be written. */
+/** The span of the bytes after `last`. `fromMs` is when the first of them was noticed. */
 export const spanAfter = (last: LogSpan, { size, mtimeMs }: Stats, fromMs = last.toMs): LogSpan => ({
   end: size,
   fromMs: Math.floor(Math.min(fromMs, mtimeMs)),
@@ -50,7 +50,7 @@ export const spanAfter = (last: LogSpan, { size, mtimeMs }: Stats, fromMs = last
 export function spansOf(file: string, stats: Stats): readonly [LogSpan, ...LogSpan[]] {
   const bornMs = Math.floor(stats.birthtimeMs);
   const [first = { end: 0, fromMs: bornMs, toMs: bornMs }, ...noted] = notedSpans(file);
-  // Somebody has emptied the log: what was noted is about other bytes.
+  // If the log was truncated, the recorded spans no longer apply.
   const rest = (noted.at(-1)?.end ?? 0) > stats.size ? [] : noted;
   const last = rest.at(-1) ?? first;
   return [first, ...rest, ...(last.end < stats.size ? [spanAfter(last, stats)] : [])];
@@ -62,7 +62,7 @@ export function writeSpans(file: string, spans: readonly LogSpan[]): void {
   renameSync(draft, timesOf(file));
 }
 
-/** Notes when the new bytes of a log were written. `last`: what the call before answered, or `null`. */
+/** Records when the new bytes of a log were written. `last` is the previous call's result, or `null`. */
 export function noteSpan(log: string, last: LogSpan | null, fromMs?: number): LogSpan {
   const stats = statSync(log);
   if (last === null || last.end > stats.size) {

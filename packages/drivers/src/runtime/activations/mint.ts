@@ -121,7 +121,7 @@ export class Mint {
     return ok(activation);
   }
 
-  /** What was answered before, from the signed record; never a second key for one activation. */
+  /** Returns the result of an earlier mint from the signed record. An activation never gets a second key. */
   async #earlier(request: MintRequest): Promise<Outcome<Activation>> {
     const activation = await readActivation(this.#options, request.activation);
     if (!activation.ok) return activation;
@@ -137,7 +137,7 @@ export class Mint {
     return activation;
   }
 
-  /** Everything that can be refused, before anything is written. */
+  /** Does all the reads that can fail before anything is written. */
   async #gather(request: MintRequest): Promise<Outcome<Credentials>> {
     const { target, signer: keyId } = request.expected;
     const signer = await this.#options.signerKeyFor(target, keyId);
@@ -174,11 +174,11 @@ export class Mint {
       ...(attended ? [] : [placePrivate(files.document, document)]),
     ]);
     if (runs !== null) await giveTo(files.directory, runs);
-    // Last: a mint without it was never answered, and begins anew.
+    // Written last: without this file the mint never returned, and a retry starts from scratch.
     await placePrivate(files.launch, document);
   }
 
-  /** The users of all kept activations: those whose process lives last, and each kind eldest first. */
+  /** The users of all activations: exited ones first, then running ones, each group oldest first. */
   async #usersInTurn(): Promise<readonly number[]> {
     const { runtime } = this.#options.roots;
     const kept = await Promise.all(
@@ -198,8 +198,8 @@ export class Mint {
   }
 
   /**
-   * The ports that earlier daemons promised, by activation. A program that has ended keeps none, so that the next one
-   * of a target that cannot overlap gets the same port.
+   * The ports that earlier daemons reserved, by activation. An exited program keeps none, so that a successor that
+   * cannot overlap gets the same port.
    */
   async #keptPorts(): Promise<ReadonlyMap<string, number>> {
     const { runtime } = this.#options.roots;
@@ -218,9 +218,7 @@ interface Credentials {
   readonly secrets: readonly SecretValue[];
 }
 
-/**
- * The activation as this authority minted it: from its own signed record, never from a file that a program may write.
- */
+/** Reads the activation from Idunn's signed record, never from a file that the program can write. */
 export async function readActivation(
   { roots, fleet, machine, authorityKey }: WorkloadDriverOptions,
   activation: string,
@@ -269,8 +267,8 @@ function parseOrNull(text: string): unknown {
 }
 
 /**
- * What a record of `readActivation` says, without a look at who signed it: for what a false word could only be careful
- * about. `null` where it says nothing.
+ * Reads the activation record without checking its signature; `null` if unreadable. Use it only where a forged record
+ * could do no harm.
  */
 function saidIn(files: ActivationFiles): Activation | null {
   const text = readOwnIfThere(files.activation) ?? '';

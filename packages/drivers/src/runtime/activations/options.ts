@@ -3,7 +3,7 @@ import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
 
-/** What every workload driver is made of. Paths are absolute and belong to this machine. */
+/** Options common to all workload drivers. Paths are absolute and local. */
 export interface WorkloadDriverOptions extends SecretSources {
   readonly fleet: string;
   readonly machine: string;
@@ -15,16 +15,19 @@ export interface WorkloadDriverOptions extends SecretSources {
     readonly scratch?: string;
   };
   readonly authorityKey: SigningKey;
-  /** The service signer of a target that its Expected names, for `signer.key`. */
+  /** Returns the target's signer key that Expected names. It is written to `signer.key`. */
   readonly signerKeyFor: (target: string, keyId: string) => Promise<Outcome<SigningKey>>;
   /** Where the target's programs reach the observer; `null` for the observer itself. */
   readonly observerEndpoint: (target: string) => ObserverEndpoint | null;
   /** Absolute path of a file of an installed release; an empty `path` names the artifact itself. */
   readonly artifactFile: (release: Digest, artifact: string, path: string) => string;
-  /** The checked files that stand for a launch's `compiled`, by `ARTIFACT/PATH`. Without it, the sealed ones run. */
+  /**
+   * The verified files that replace a launch's `compiled` entries, keyed by `ARTIFACT/PATH`. If absent, the sealed
+   * files run.
+   */
   readonly compiled?: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Shortest time between two looks at one log's size, in milliseconds. */
+  /** The minimum interval between two checks of a log's size. */
   readonly logLookMs?: number;
 }

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
-/** A range of ports of one address, both ends in it. */
+/** An inclusive range of ports on one address. */
 export interface PortRange {
   readonly host: string;
   readonly fromPort: number;
@@ -9,24 +9,24 @@ export interface PortRange {
 }
 
 /**
- * The ports that activations were promised. What is free cannot be told by trying alone: a program that was not started
- * yet, or does not listen yet, would answer later on a port that somebody else was given.
+ * The ports reserved for activations. A test bind is not enough to find a free port, because a program that is still
+ * starting has not bound its port yet.
  */
 export class Ports {
   readonly #promised = new Map<string, number>();
   readonly #kept: () => Promise<ReadonlyMap<string, number>>;
   #areKeptKnown = false;
-  /** One pick at a time: a port is found and promised without another in between. */
+  /** Serializes reservations, so that two callers never get the same port. */
   #pick: Promise<unknown> = Promise.resolve();
 
-  /** `kept`: what daemons before this one had promised; asked once, before the first pick. */
+  /** `kept` returns the reservations of earlier daemons. It is called once, before the first reservation. */
   constructor(kept: () => Promise<ReadonlyMap<string, number>>) {
     this.#kept = kept;
   }
 
   /**
-   * A port that nobody was promised yet, and that is now promised until `forget`; `null` without a range. An
-   * activation that is minted `ahead` never gets the last one, which the next deployment needs.
+   * Reserves a free port until `forget`; returns `null` without a range. An activation minted `ahead` never gets the
+   * last port, which the next deployment needs.
    */
   promise(
     activation: string,
@@ -48,12 +48,12 @@ export class Ports {
     return picked;
   }
 
-  /** What an activation was promised before. */
+  /** Restores an earlier reservation. */
   remember(activation: string, port: number): void {
     this.#promised.set(activation, port);
   }
 
-  /** The activation's port may be picked again. */
+  /** Frees the activation's port. */
   forget(activation: string): void {
     this.#promised.delete(activation);
   }
@@ -65,7 +65,7 @@ export class Ports {
   }
 }
 
-/** The first port of the range that nobody was promised and that can be bound now. */
+/** The first port of the range that is not reserved and can be bound now. */
 async function pickPort(range: PortRange, taken: ReadonlySet<number>): Promise<Outcome<number>> {
   for (let port = range.fromPort; port <= range.toPort; port++) {
     if (!taken.has(port) && (await canBind(range.host, port))) return ok(port);

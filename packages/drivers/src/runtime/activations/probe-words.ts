@@ -15,8 +15,8 @@ export type ProbeWords =
     };
 
 /**
- * What the attendant needs to look at the program; `null` for one that speaks for itself. A command does not carry the
- * activation: what does is a process of the program.
+ * The probe that the attendant runs; `null` for a program that uses the SDK. A probe command gets no `IDUNN_`
+ * variables, because they mark a process as part of the program.
  */
 export function probeWords(
   health: MintRequest['health'],

@@ -3,7 +3,7 @@ import { activationFiles } from './activation-directory.ts';
 import { type Redactor, redactorOf } from './log-file.ts';
 import { keptValues } from './secrets.ts';
 
-/** Shows nothing of a text whose secrets are not known any more. */
+/** Hides the whole text, for use when the secrets in it are no longer known. */
 const WITHHELD: Redactor = {
   longest: 0,
   redact: (text) => text.replaceAll(/[^\n]+/g, '[withheld: secret-key-unusable]'),
@@ -33,7 +33,7 @@ export class Redactors {
     return (await this.known(activation)) ?? WITHHELD;
   }
 
-  /** Remembers the values of a running activation that the records lack, as after an upgrade or a restore. */
+  /** Stores the secrets of a running activation if the records lack them, as after an upgrade or a restore. */
   adopt(target: string, activation: string): void {
     const remember = async (): Promise<void> => {
       const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);

@@ -4,8 +4,8 @@ import { takeBack } from '../../system/user/give.ts';
 import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
 /**
- * Removes the named files of an activation: keys and secrets first, what the supervisor keeps (`forget`) last. So a
- * retirement that died half-way never looks like an activation that was not started yet. A program's own files stay.
+ * Removes Idunn's files of an activation: keys and secrets first, the supervisor's record (`forget`) last. In that
+ * order, an interrupted removal never looks like an activation that has yet to start. The program's own files stay.
  */
 export async function removeActivation(files: ActivationFiles, forget: () => Promise<void>): Promise<void> {
   const { program, attendant } = files.keys;
@@ -26,7 +26,7 @@ export async function removeActivation(files: ActivationFiles, forget: () => Pro
   }
 }
 
-/** A program may have put a link in the place of its directory. */
+/** The program may have replaced the directory with a symbolic link. */
 async function removeSecrets(directory: string): Promise<void> {
   if (!isDirectory(directory)) return unlinkIfThere(directory);
   for (const name of await namesIn(directory)) {

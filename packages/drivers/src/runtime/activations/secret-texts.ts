@@ -1,4 +1,4 @@
-/** Shorter values are words of every text; blotting them out would only point at them. */
+/** Shorter values occur in ordinary text, so redacting them would only reveal them. */
 const REDACTABLE_CHARACTERS = 6;
 /** An imported env file makes secrets of its plain settings too. Hiding these words would only garble every log. */
 const COMMON_WORD = /^(?:production|development|staging|preview|localhost|127\.0\.0\.1|0\.0\.0\.0|(?:en|dis)abled)$/i;
@@ -6,7 +6,10 @@ const PLAIN_SETTING = /(?:^|_)(?:ENV|ENVIRONMENT|LOG_LEVEL|LOG_CHANNEL|TZ|TIMEZO
 const PLAIN_VALUE = /^[A-Za-z/_-]{1,32}(?:\.UTF-8)?$/;
 const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
-/** What may be printed of a secret: the whole, also percent-encoded, each line, each JSON string, a URL's password. */
+/**
+ * The forms in which a program may print a secret: whole, percent-encoded, by line, as JSON strings, or as a URL's
+ * password.
+ */
 export function textsOf(secret: string, name: string): readonly string[] {
   if (PLAIN_SETTING.test(name) && !/KEY|PASS|SECRET|TOKEN/.test(name) && PLAIN_VALUE.test(secret.trim())) return [];
   const inUrl = encodeURIComponent(secret.trim().toWellFormed());

@@ -9,7 +9,7 @@ import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } f
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
-/** The values in the authority's own directory of an activation; none where it is gone. */
+/** Reads Idunn's private copy of an activation's secrets. Returns none if the directory is gone. */
 export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
   const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));
   return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(kept, name)) })));
@@ -22,7 +22,7 @@ export const secretVariables = async (
 ): Promise<Record<string, string>> =>
   secrets.some(({ variables }) => variables !== undefined) ? variablesOf(secrets, await keptValues(kept)) : {};
 
-/** Writes each value for the program, and again for the authority. */
+/** Writes each secret twice: for the program and for Idunn. */
 export async function placeSecrets(files: ActivationFiles, values: readonly SecretValue[]): Promise<void> {
   if (!values.every(({ name }) => isSegment(name))) throw new TypeError('the name of a secret is not one path segment');
   for (const directory of [files.secrets, files.keptSecrets]) {
@@ -31,7 +31,7 @@ export async function placeSecrets(files: ActivationFiles, values: readonly Secr
   }
 }
 
-/** Makes the values outlive the runtime directory, before the program can print them. */
+/** Stores the secrets durably before the program can print them, so that logs can still be redacted after a reboot. */
 export const rememberSecrets = async (
   { secretStore }: SecretSources,
   target: string,
@@ -42,7 +42,7 @@ export const rememberSecrets = async (
     ? ok('kept')
     : secretStore.given.keep(target, activation, values);
 
-/** Whether an activation was given other secrets than it would be given now; what cannot be read now is another. */
+/** Whether an activation's secrets differ from the current values. An unreadable secret counts as changed. */
 export async function secretsChanged(launch: LaunchContract, kept: string, sources: SecretSources): Promise<boolean> {
   const gathered = await gatherSecrets(launch.secrets, sources);
   if (!gathered.ok) return true;
@@ -54,8 +54,8 @@ export async function secretsChanged(launch: LaunchContract, kept: string, sourc
 }
 
 /**
- * Gives an activation that was minted ahead the values of now, before its start. A secret that cannot be read keeps the
- * value that it has: a vault that is away keeps no service down (I9).
+ * Updates the secrets of an activation that was minted ahead, just before it starts. An unreadable secret keeps its old
+ * value, so that an unreachable vault cannot keep a service down (I9).
  */
 export async function refreshSecrets(
   { target, activation: { activation }, launch }: LaunchRequest,

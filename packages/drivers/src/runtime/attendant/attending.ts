@@ -2,24 +2,24 @@ import type { WorkloadHandle } from '@idunn/authority';
 import type { WorkloadDriver } from '../activations/driver.ts';
 import type { AttendantDriver } from './driver.ts';
 
-/** Programs that are handed to the attendant at once; the others wait their turn. */
+/** How many programs are registered with the attendant concurrently. */
 const AT_ONCE = 8;
 
 export interface Attending {
-  /** From now on: what was watched before waits until everything that runs has been found. */
+  /** Starts registering. Call it after all running programs have been found; until then they are queued. */
   begin(): void;
 }
 
 /**
- * Whatever is watched and does not speak for itself is attended: a program that was just started, and one that a
- * restarted daemon took up. Who has died is attended no more.
+ * Registers each watched program that does not use the SDK with the attendant, whether newly started or found after a
+ * daemon restart. Unregisters a program when it dies.
  */
 export function attendWatched(
   workload: Pick<WorkloadDriver<WorkloadHandle>, 'isAttended' | 'onWatch' | 'subscribe'>,
   attendant: Pick<AttendantDriver, 'open' | 'close'>,
   log: (text: string) => void,
 ): Attending {
-  /** By activation: each waits once. */
+  /** Keyed by activation, so that each is queued once. */
   const waiting = new Map<string, WorkloadHandle>();
   let begun = false;
   let handing = 0;
@@ -27,7 +27,8 @@ export function attendWatched(
   async function attend(handle: WorkloadHandle): Promise<void> {
     if (!(await workload.isAttended(handle.activation))) return;
     const opened = await attendant.open(handle);
-    // The attendant comes back by itself and is told again; who waits for the program's word says so.
+    // Only log: the attendant restarts and gets the list again. A transaction that waits for presence reports the
+    // problem.
     if (!opened.ok) log(`${handle.activation} is not attended: ${opened.refusal.reason}`);
   }
 

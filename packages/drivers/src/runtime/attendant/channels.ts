@@ -9,11 +9,11 @@ const REMEMBERED = 4_096;
 export type IsAttended = (activation: string) => Promise<boolean>;
 
 /**
- * One channel port over two: what a launch document says is attended goes by the attendant, everything else speaks for
- * itself. The document is durable, so that a restarted daemon takes the same way.
+ * Routes each call to the attendant or to the program's own channel, as the launch document says. The document is
+ * durable, so a restarted daemon chooses the same way.
  */
 export function channelsOf(embedded: ChannelPort, attendant: AttendantDriver, isAttended: IsAttended): ChannelPort {
-  /** Opened as speaking for themselves: their signed document is not read again within the write gap. */
+  /** Caches the SDK programs, to avoid reading their signed documents during the write gap. */
   const speaking = new Map<string, true>();
   const byDocument = async (activation: string): Promise<ChannelPort> =>
     attendant.holds(activation) || (!speaking.has(activation) && (await isAttended(activation))) ? attendant : embedded;
@@ -25,7 +25,7 @@ export function channelsOf(embedded: ChannelPort, attendant: AttendantDriver, is
       return opened;
     },
     prepareToAttend: async () => attendant.prepareToAttend?.(),
-    // Only what was opened can have been heard.
+    // Only an opened channel has a presence, so the document need not be read.
     presence: (activation) => (attendant.holds(activation) ? attendant : embedded).presence(activation),
     listened: (activation) => attendant.listened?.(activation) ?? null,
     echo: async (activation, nonce, withinMs) => (await byDocument(activation)).echo(activation, nonce, withinMs),
@@ -45,7 +45,8 @@ export function channelsOf(embedded: ChannelPort, attendant: AttendantDriver, is
 }
 
 /**
- * A grant is delivered once the state is open to whom it names: the row names it already, and nobody else is opened to.
+ * Gives the grantee access to the state before delivering the grant. The lease row already names it, and no other
+ * activation gets access.
  */
 export function openingFirst(
   channels: ChannelPort,

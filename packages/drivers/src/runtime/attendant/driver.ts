@@ -48,50 +48,53 @@ import {
 export interface AttendantDriverOptions {
   readonly fleet: string;
   readonly audience: Header['audience'];
-  /** The program by argv, without the attendant's own options. */
+  /** The attendant's command, without its options. */
   readonly program: readonly [string, ...string[]];
-  /** Digest of the installed bytes: an attendant that was started from others makes way for a new one. */
+  /** The digest of the installed attendant. A running attendant of another build is replaced. */
   readonly build: string;
   readonly controlSocket: string;
   readonly stateFile: string;
   readonly logFile: string;
-  /** Told the process id of each attendant that is started. */
+  /** Called with the pid of each new attendant. */
   readonly onSpawn?: (pid: number) => void;
   readonly activationDirectory: (activation: string) => string;
-  /** The activation as this authority minted it. */
+  /** Reads the activation from its signed record. */
   readonly activation: (activation: string) => Promise<Outcome<Activation>>;
   /** The target's enrolled service signers; one of them must have signed a presence. */
   readonly anchors: (target: string) => readonly { readonly publicKey: string }[];
-  /** Lets a launcher that waits become its program, once the attendant knows the epoch. */
+  /** Lets a waiting launcher exec its program. Called after the attendant knows the epoch. */
   readonly openGate: (handle: ProcessHandle, grant: Grant) => Promise<Outcome<'open'>>;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Messages that were dropped, for the daemon's own log. */
+  /** Logs dropped messages. */
   readonly log?: (text: string) => void;
 }
 
 export type AttendantStatus = AttendantHello & { readonly outdated: boolean };
 
-/** The lease connection of programs that know nothing of Idunn: the attendant speaks for them. */
+/** The channel for unmodified programs. The attendant reports their presence. */
 export interface AttendantDriver extends ChannelPort {
   /** True for an activation that was opened here and not closed since. */
   holds(activation: string): boolean;
-  /** What the attendant says of itself; `absent` while nothing is attended and none was started. */
+  /** The attendant's status; `absent` if no program needs one and none was started. */
   status(): Promise<Evidence<AttendantStatus>>;
   /** Every attended program with its last reading. */
   attended(only?: readonly string[]): Promise<Evidence<readonly Attended[]>>;
   metrics(): Promise<Evidence<AttendantMetrics>>;
   readonly link: LinkPort;
-  /** Asks the attendant to exit, for good. Answers its process id, or `null` if none runs. */
+  /** Stops the attendant permanently. Returns its pid, or `null` if none runs. */
   stop(): Promise<Outcome<number | null>>;
-  /** Lets go of the attendant, which goes on speaking. */
+  /** Disconnects from the attendant, which keeps running. */
   letGo(): void;
 }
 
 interface Line {
   readonly handle: WorkloadHandle;
   readonly key: VerificationKey;
-  /** A new attendant is told of it: one before was, or whoever opened it could not and has given up. */
+  /**
+   * Whether to register this program again with a new attendant. Set after the first attempt, whether or not it
+   * succeeded.
+   */
   retold: boolean;
   presence: { readonly presence: Presence; readonly atMs: number } | null;
 }
@@ -112,7 +115,7 @@ class Attendants implements AttendantDriver {
   readonly #listeners: ((event: ChannelEvent) => void)[] = [];
   readonly #link: ControlLink<AttendantProtocol>;
   readonly #keeper: HelperKeeper<AttendantProtocol>;
-  /** Since when this link, or the last one, is up, and when the attendant said anything last. */
+  /** When the current or last connection came up, and when the attendant last sent anything. */
   #listened: { readonly sinceMs: number; readonly untilMs: number } | null = null;
 
   constructor(options: AttendantDriverOptions) {
@@ -145,7 +148,7 @@ class Attendants implements AttendantDriver {
       },
       codes: { unreachable: 'attendant-unreachable', alreadyRunning: 'attendant-already-running' },
       replace: (hello) => this.#replace(hello),
-      // It grants nothing and carries nothing: its successor goes on from its file.
+      // A hung attendant is safe to kill: it holds no lease and no traffic, and its successor resumes from its file.
       hung: hungAt(controlSocket, options.clock),
       timers,
     });
@@ -161,7 +164,7 @@ class Attendants implements AttendantDriver {
       const minted = await this.#options.activation(handle.activation);
       if (!minted.ok) return minted;
       const key = verificationKey(minted.value.publicKey);
-      // A second `open` may have heard a presence meanwhile, which would be a replay for a new line.
+      // A concurrent `open` may have received a presence meanwhile. A new entry would reject that as a replay.
       if (isNew()) this.#lines.set(handle.activation, { handle, key, retold: false, presence: null });
     }
     const running = await this.#keeper.ensure();
@@ -186,7 +189,7 @@ class Attendants implements AttendantDriver {
     return seen({ presence, ageMs: this.#options.clock.monotonicMs() - atMs });
   }
 
-  /** Its silence is the attendant's, for as long as that one is not heard. */
+  /** The period in which the attendant was heard. Silence outside it says nothing about the program. */
   listened(activation: string): { readonly sinceMs: number; readonly untilMs: number } | null {
     if (!this.#lines.has(activation)) return null;
     const nowMs = this.#options.clock.monotonicMs();
@@ -205,14 +208,14 @@ class Attendants implements AttendantDriver {
     return Promise.resolve();
   }
 
-  /** The attendant keeps the epoch before the gate opens: what the program does is spoken for under it. */
+  /** The attendant stores the epoch before the gate opens, so that all of the program's presence reports carry it. */
   async grant(activation: string, grant: Grant): Promise<Outcome<'delivered'>> {
     if (grant.activation !== activation) throw new TypeError('a grant reaches the activation that it names');
     const line = this.#lines.get(activation);
     if (line === undefined) return refused(refusal('channel-closed', `Activation ${activation} is not attended.`));
     const granted = outcomeOf(await this.#link.call('grant', { activation, epoch: grant.epoch }, ANSWER_MS), ATTENDANT);
     if (!granted.ok) return granted;
-    // Only a process of Linux waits at a gate.
+    // Only the Linux process driver uses a gate.
     if (line.handle.driver !== 'process') return ok('delivered');
     const opened = await this.#options.openGate(line.handle, grant);
     return opened.ok ? ok('delivered') : opened;
@@ -220,7 +223,7 @@ class Attendants implements AttendantDriver {
 
   async close(activation: string): Promise<void> {
     if (!this.#lines.delete(activation)) return;
-    // Unanswered it changes nothing: the attendant forgets by itself whoever has gone.
+    // A lost reply is harmless, because the attendant drops exited programs itself.
     await this.#link.call('forget', { activation }, ANSWER_MS);
   }
 
@@ -263,7 +266,7 @@ class Attendants implements AttendantDriver {
     return seen(found);
   }
 
-  /** Asked for while a failure is told: whatever comes instead of an answer is `null`. */
+  /** Used to explain a failure, so any error here becomes `null`. */
   async lastReading(activation: string): Promise<Json> {
     if (!this.#lines.has(activation)) return null;
     const view = read(attendedSchema.nullable(), await this.#link.call('view', { activation }, ANSWER_MS));
@@ -283,7 +286,7 @@ class Attendants implements AttendantDriver {
   }
 
   async stop(): Promise<Outcome<number | null>> {
-    // One that an earlier daemon started has not been linked, unless something was attended since.
+    // An attendant that an earlier daemon started may run without being connected yet, so check its socket too.
     if (this.#link.hello === null && !existsSync(this.#options.controlSocket)) return ok(null);
     const running = await this.#keeper.ensure();
     if (!running.ok) return running;
@@ -316,15 +319,15 @@ class Attendants implements AttendantDriver {
   }
 
   /**
-   * A new attendant is told again what was told to one before; what is being opened is told by whoever opens it. One
-   * after the other: the answer of each is its newest presence, and a thousand at once are more than a peer takes.
+   * Registers the known programs with a new attendant; `open` handles those still being opened. One at a time, because
+   * each reply carries a presence and a thousand at once would overload the link.
    */
   async #retell(): Promise<void> {
     for (const line of [...this.#lines.values()].filter(({ retold }) => retold)) {
       const attended = await this.#attend(line);
       if (attended.ok) continue;
       this.#options.log?.(`${line.handle.activation} is not attended: ${attended.refusal.reason}`);
-      // The next link tells all of them.
+      // The next connection registers all of them again.
       if (this.#link.hello === null) return;
     }
   }
@@ -345,7 +348,7 @@ class Attendants implements AttendantDriver {
     if (line === undefined) return; // Another daemon's, or one that is just being closed.
     const presence = this.#ear.hear(line.handle, line.key, envelope);
     if (!presence.ok) {
-      // The newest one is told again to whoever asks.
+      // The attendant resends its newest presence on request, so a replay is normal here.
       if (presence.refusal.code === 'presence-replayed') return;
       return this.#options.log?.(`dropped a presence of ${activation}: ${presence.refusal.reason}`);
     }

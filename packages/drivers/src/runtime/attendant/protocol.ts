@@ -1,9 +1,9 @@
 import { z } from 'zod';
 
-/** Rises when a message changes its meaning; an attendant of another version makes way. */
+/** Increment it when a message changes its meaning. An attendant of another version is replaced. */
 export const PROTOCOL = 2;
 
-/** What the driver asks, by operation. */
+/** The driver's requests, by operation. */
 export interface Asks {
   readonly hello: { readonly fleet: string };
   readonly attend: {
@@ -24,13 +24,13 @@ const count = z.int().nonnegative();
 
 export const helloSchema = z.looseObject({ protocol: z.int(), pid: z.int().positive(), build: z.string() });
 
-/** The last reading of one attended program, secrets taken out already (F30). */
+/** The last probe result of one program, with secrets redacted (F30). */
 const readingSchema = z.looseObject({
   good: z.boolean(),
-  /** What was asked and answered, in words. */
+  /** A readable summary of the probe and its result. */
   said: z.string(),
   status: z.int().nullable(),
-  /** The begin of the answer's body, or of a command's output. */
+  /** The start of the response body or of the command's output. */
   body: z.string().nullable(),
   tookMs: z.number(),
   ageMs: z.number(),
@@ -39,11 +39,11 @@ const readingSchema = z.looseObject({
 export const attendedSchema = z.looseObject({
   target: z.string(),
   activation: z.string(),
-  /** What is signed for it; `null`: nothing yet. */
+  /** The state that the attendant signs for the program; `null` before the first. */
   state: z.enum(['warming', 'active', 'degraded', 'failed']).nullable(),
   epoch: z.int().nullable(),
   verdict: z.enum(['unproven', 'good', 'bad']),
-  /** Readings of the newest kind in a row. */
+  /** How many consecutive probes had the latest result. */
   inARow: count,
   reading: readingSchema.nullable(),
 });
@@ -59,7 +59,7 @@ export const metricsSchema = z.looseObject({
   residentBytes: count,
 });
 
-/** Told unasked; the answer to `attend` is the newest one, or that there is none yet. */
+/** The attendant pushes this message. The reply to `attend` has the same shape, with the newest presence or `null`. */
 export const heardSchema = z.object({
   presence: z.object({ activation: z.string(), envelope: z.unknown(), ageMs: z.number() }).nullable(),
 });
@@ -68,7 +68,7 @@ export type AttendantHello = z.infer<typeof helloSchema>;
 export type Attended = z.infer<typeof attendedSchema>;
 export type AttendantMetrics = z.infer<typeof metricsSchema>;
 
-/** Answers are read by the schemas above before they are used. */
+/** Replies are validated with the schemas above before use. */
 export interface AttendantProtocol {
   readonly asks: Asks;
   readonly answers: { readonly [O in Exclude<keyof Asks, 'hello'>]: unknown } & { readonly hello: AttendantHello };

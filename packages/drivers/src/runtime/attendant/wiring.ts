@@ -31,7 +31,7 @@ interface Connections {
   readonly attendant: AttendantDriver;
 }
 
-/** The two ways to a workload driver's programs: the SDK's channel, and the attendant for all others. */
+/** Creates both ways to reach programs: the channel for SDK programs, and the attendant for all others. */
 export function connectPrograms(workload: WiredWorkload, { attendant, log, ...shared }: Wiring): Connections {
   const activation = (id: string) => workload.activation(id);
   return {

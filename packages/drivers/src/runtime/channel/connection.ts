@@ -19,12 +19,12 @@ import {
   type WorkloadMessage,
 } from './messages.ts';
 
-/** Commands that may wait for their answers at once. */
+/** The limit on commands that await a reply. */
 const PENDING_LIMIT = 16;
-/** What may wait to be sent to a program that does not read; beyond it the connection is given up. */
+/** The limit on unsent bytes. Beyond it, Idunn closes the connection to a program that does not read. */
 const OUTBOX_LIMIT_BYTES = 1_048_576;
 
-/** Whom a connection speaks to, and for whom. */
+/** The identities and keys of both ends of a connection. */
 export interface ChannelPeer {
   readonly activation: string;
   readonly activationKey: VerificationKey;
@@ -33,7 +33,7 @@ export interface ChannelPeer {
 }
 
 export interface ConnectionEvents {
-  /** An envelope that says it is a presence; the receiver verifies it. */
+  /** Receives an unverified presence envelope. */
   readonly presence: (envelope: unknown) => void;
   readonly firstWrite: (word: WorkloadMessage<'first-write'>) => void;
   readonly closed: () => void;
@@ -47,9 +47,7 @@ interface Pending {
   readonly settle: (answer: unknown) => void;
 }
 
-/**
- * One connection to a program: commands go out signed by the authority, and each answer is paired by its request id.
- */
+/** One connection to a program. Idunn signs each command and matches replies by request id. */
 export class ChannelConnection {
   readonly #socket: Socket;
   readonly #peer: ChannelPeer;
@@ -99,8 +97,8 @@ export class ChannelConnection {
   }
 
   /**
-   * Sends a command and waits for its answer; `null` when none came in time or the connection ended. The same request
-   * id again, while its answer is awaited, waits for that answer and sends nothing.
+   * Sends a command and waits for its reply; `null` on timeout or disconnect. Repeating a pending request id sends
+   * nothing and waits for the same reply.
    */
   ask<C extends ChannelCommand>(
     command: C,
@@ -120,7 +118,7 @@ export class ChannelConnection {
     };
     this.#pending.set(requestId, { type: ANSWERS[command], promise, settle });
     this.send(command, fields, requestId);
-    // What settles it was parsed by the schema of exactly this answer.
+    // The cast is safe: the reply was parsed with this command's schema.
     return promise as Promise<ReplyTo<C> | null>;
   }
 
@@ -130,7 +128,7 @@ export class ChannelConnection {
     else this.#events.dropped(`${type}: an unknown message`);
   }
 
-  /** A word counts when this activation's key signed it for us, and no sequence comes twice (I5). */
+  /** Accepts a message only if this activation's key signed it for this audience with a new sequence number (I5). */
   #hear(type: WordType, envelope: unknown): void {
     const opened = openEnvelope<WorkloadMessage<WordType>>({
       envelope,

@@ -36,11 +36,11 @@ export interface ChannelDriverOptions {
   readonly authorityKey: SigningKey;
   /** Where an activation's program listens. */
   readonly socketPath: (activation: string) => string;
-  /** The activation as this authority minted it. */
+  /** Reads the activation from its signed record. */
   readonly activation: (activation: string) => Promise<Outcome<Activation>>;
   /** The target's enrolled service signers; one of them must have signed a presence. */
   readonly anchors: (target: string) => readonly { readonly publicKey: string }[];
-  /** Ends the processes of the activation outside the handle's tree; `left` are those that could not be ended. */
+  /** Kills the activation's processes outside the handle's tree. `left` lists those that survived. */
   readonly endOthers: (handle: ProcessHandle) => Promise<OthersEnded>;
   /** Needed on Windows: connects to the named pipe once exactly this process serves it. */
   readonly reachPipe?: ReachPipe;
@@ -64,11 +64,11 @@ interface Line {
   presence: { readonly presence: Presence; readonly atMs: number } | null;
 }
 
-/** Makes the channel driver: one proven connection to each program. */
+/** Creates the channel driver, which keeps one authenticated connection to each program. */
 export const createChannelDriver = (options: ChannelDriverOptions): ChannelDriver => new Channels(options);
 
 export interface ChannelDriver extends ChannelPort {
-  /** Ends every connection; the programs go on as they are. */
+  /** Closes every connection. The programs keep running. */
   closeAll(): void;
 }
 
@@ -110,7 +110,7 @@ class Channels implements ChannelDriver {
     const connection = this.#lines.get(activation)?.connection;
     const answer = await connection?.ask('echo', { nonce }, this.#options.ids.fresh('echo'), withinMs);
     if (answer === undefined || answer === null) return unknown(whyNot(connection));
-    // A store that the program could not read its nonce in is left out: no echo, no proof.
+    // Leave out a store in which the program could not read its nonce, so that it counts as unproven.
     const read = Object.entries(answer.nonces).filter((entry): entry is [string, string] => entry[1] !== null);
     return seen(Object.fromEntries(read));
   }
@@ -208,14 +208,17 @@ class Channels implements ChannelDriver {
     return reachPipe({ ...where, main: handle.identity }, openWithinMs);
   }
 
-  /** Both keys, this connection's challenges, the very process, and no second one (I5). */
+  /**
+   * Authenticates the connection: both keys, fresh challenges, the exact process, and no second process of the
+   * activation (I5).
+   */
   async #prove(line: Line): Promise<Outcome<'open'>> {
     const { handle, connection } = line;
     const pid = reportedPid(handle.identity);
     const requestId = this.#options.ids.fresh('hello');
     const challenge = randomBytes(32).toString('hex');
     const [{ ended, left }, proof] = await Promise.all([
-      // No process leaves a job object.
+      // On Windows no process can leave its job object, so there are no others to kill.
       handle.driver === 'process' ? this.#options.endOthers(handle) : { ended: [], left: [] },
       connection.ask('hello', { challenge }, requestId, this.#answerWithinMs),
     ]);
@@ -232,7 +235,7 @@ class Channels implements ChannelDriver {
         refusal('channel-proof-failed', `Process ${pid} of ${handle.activation} proved another challenge or process.`),
       );
     }
-    // Before the welcome: the presence that answers it must find its line.
+    // Register the connection before the welcome, because the program replies with a presence at once.
     this.#lines.get(handle.activation)?.connection.close();
     this.#lines.set(handle.activation, line);
     connection.send('welcome', { counterChallenge: proof.counterChallenge }, requestId);

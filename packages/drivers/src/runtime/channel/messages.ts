@@ -5,7 +5,7 @@ const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 const header = headerSchema;
 const epoch = z.int().nonnegative();
 
-/** What a program says on the channel beside its presence; docs/workload-protocol.md describes each. */
+/** The messages that a program sends besides presence; see docs/workload-protocol.md. */
 export const WORDS = {
   proof: z.strictObject({ header, challenge, counterChallenge: challenge, pid: z.int().positive() }),
   echoed: z.strictObject({ header, nonces: z.record(z.string().max(256), z.string().max(256).nullable()) }),
@@ -20,7 +20,7 @@ export type WorkloadMessage<T extends WordType> = z.infer<(typeof WORDS)[T]>;
 
 export const isWordType = (type: string): type is WordType => Object.hasOwn(WORDS, type);
 
-/** What the authority sends, and the word that answers it. */
+/** Maps each command to the type of its reply. */
 export const ANSWERS = {
   hello: 'proof',
   echo: 'echoed',

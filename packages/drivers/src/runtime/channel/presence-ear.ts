@@ -16,17 +16,17 @@ export interface PresenceEarOptions {
   readonly anchors: (target: string) => readonly { readonly publicKey: string }[];
 }
 
-/** Activations whose last presence is remembered, and keys of signers. */
+/** The limit on cached presence sequences and signer keys. */
 const REMEMBERED = 10_000;
 
 /**
- * Hears presences: signed by the activation and by one of the target's anchors, about exactly the handle's process, and
- * never twice (I4, I5). What was heard is remembered beyond the connection that it came over.
+ * Verifies presence reports: signed by the activation and by one of the target's anchors, about exactly the handle's
+ * process, and not replayed (I4, I5). Sequence numbers are remembered across connections.
  */
 export class PresenceEar {
   readonly #options: PresenceEarOptions;
   readonly #trails = new Map<string, PresenceTrail>();
-  /** By their base64: to make a key takes as long as to verify with it. */
+  /** Cached by their base64 text, because importing a key takes as long as a verification. */
   readonly #signers = new Map<string, VerificationKey>();
 
   constructor(options: PresenceEarOptions) {

@@ -7,9 +7,9 @@ import type { ProcessIdentity, WindowsIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import { listenerOwner } from '../../system/listener.ts';
 
-/** A socket that is bound but does not listen yet is looked at again after this. */
+/** The retry interval for a socket that is bound but not listening yet. */
 const BOUND_LOOK_MS = 2;
-/** Without any event, the process is looked at so often: it may have died without ever listening. */
+/** The polling interval without events, needed because the process may die without ever listening. */
 const SLOW_LOOK_MS = 250;
 
 export interface Reaching {
@@ -17,7 +17,7 @@ export interface Reaching {
   readonly path: string;
   readonly from: Standpoint;
   readonly timers: Timers;
-  /** True when nobody wants the connection any more. */
+  /** Returns true once the caller no longer wants the connection. */
   readonly abandoned: () => boolean;
 }
 
@@ -27,8 +27,8 @@ export type ReachPipe = (
 ) => Promise<Outcome<Socket>>;
 
 /**
- * Connects to a program's socket as soon as exactly its process listens there, for at most `withinMs`. Nothing is
- * said to any other listener.
+ * Connects to a program's socket once exactly its process listens there, waiting at most `withinMs`. Sends nothing to
+ * any other listener.
  */
 export async function reach(reaching: Reaching, withinMs: number): Promise<Outcome<Socket>> {
   let late = false;
@@ -56,7 +56,7 @@ function checkAlive({ main, from }: Reaching): Outcome<'alive'> {
   return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
 }
 
-/** The kernel says who listens on this very connection. The names in /proc/net/unix are anybody's to choose. */
+/** Asks the kernel for this connection's peer. Any process can fake a name in /proc/net/unix. */
 async function checkListener(reaching: Reaching, socket: Socket): Promise<Outcome<Socket>> {
   const { main, path } = reaching;
   const peer = peerOf(socket);
@@ -82,7 +82,7 @@ function connected(path: string): Promise<Socket | null> {
   });
 }
 
-/** Resolves when something changed in the socket's directory, or it is time to look without that. */
+/** Resolves when the socket's directory changes or the polling interval passes. */
 function nextLook({ path, timers }: Reaching): Promise<void> {
   return new Promise((resolve) => {
     const watcher = watchOrNull(dirname(path), () => finish());

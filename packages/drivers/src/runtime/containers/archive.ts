@@ -11,7 +11,7 @@ import { type Extract, extract, pack } from 'tar-stream';
 import { z } from 'zod';
 import { imageConfigSchema } from './model.ts';
 
-/** The JSON documents of an archive that are kept while it is read: bytes of one, and their number. */
+/** Limits on the JSON documents kept in memory while an archive is read: the size of one, and their number. */
 const DOCUMENT_LIMIT_BYTES = 1_048_576;
 const DOCUMENT_LIMIT = 256;
 const MANIFEST = 'manifest.json';
@@ -31,7 +31,7 @@ export interface ImageArchive extends z.infer<typeof configSchema> {
   readonly manifest: z.infer<typeof manifestSchema>[0];
 }
 
-/** Throws with what is wrong with it. */
+/** Throws an error that describes the defect if the archive is invalid. */
 export async function readImageArchive(file: string): Promise<ImageArchive> {
   const hash = createHash('sha256');
   const documents = new Map<string, string>();
@@ -50,7 +50,7 @@ export async function readImageArchive(file: string): Promise<ImageArchive> {
   return { file, digest: `sha256:${hash.digest('hex')}`, manifest, ...read(manifest.Config, configSchema) };
 }
 
-/** The same archive under one name alone. Its own names would replace those of other images in the engine (I11). */
+/** Streams the archive with `name` as its only tag. Its own tags could overwrite other images in the engine (I11). */
 export function renamed({ file, manifest }: ImageArchive, name: string): Readable {
   const tar = pack();
   const copy = async (): Promise<void> => {
@@ -77,7 +77,7 @@ async function* entriesOf(file: string, see?: (bytes: Buffer | string) => void):
   const tar = extract();
   const reading = pipeline(source, isGzip ? createGunzip() : new PassThrough(), tar);
   if (see !== undefined) source.on('data', see);
-  // The loop hears of a failure too.
+  // The caller's loop receives the same error.
   reading.catch(() => {});
   yield* tar;
 }

@@ -16,7 +16,7 @@ export interface ContainerGrants {
 
 const CPU_PERIOD_MICROSECONDS = 100_000;
 
-/** A container that has what is granted and no more, and that the engine never starts again by itself. */
+/** The settings of a container that gets only what is granted and that the engine never restarts. */
 export function confined({ network, mounts, devices, limits }: ContainerGrants): ContainerSpec['HostConfig'] {
   const { memoryBytes = null, processes = null, openFiles = null, cpuMillis = null } = limits;
   return {

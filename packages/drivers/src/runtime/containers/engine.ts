@@ -19,7 +19,7 @@ import {
 export class ContainerEngine {
   readonly #socket: () => string;
 
-  /** A function is asked for each call. */
+  /** A function is evaluated for each call. */
   constructor(socket: string | (() => string)) {
     this.#socket = typeof socket === 'string' ? () => socket : socket;
   }
@@ -28,7 +28,7 @@ export class ContainerEngine {
     return this.#socket();
   }
 
-  /** Its name and version. */
+  /** The engine's name and version. */
   describe(): Promise<Outcome<string>> {
     return call(this.socket, { method: 'GET', path: '/_ping' }, async (answer) => {
       const { 'libpod-api-version': podman, server = 'unknown' } = answer.resume().headers;
@@ -43,7 +43,7 @@ export class ContainerEngine {
   /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */
   async userOf({ uid, gid }: { readonly uid: number; readonly gid: number }): Promise<Outcome<string>> {
     if (statSync(this.socket, { throwIfNoEntry: false })?.uid !== uid) return ok(`${uid}:${gid}`);
-    // The socket of root's engine may have been given to the user, too.
+    // Owning the socket does not prove a rootless engine: root may have handed its socket to the user.
     const security = await this.security();
     return security.ok ? ok(security.value.isRootless ? '0:0' : `${uid}:${gid}`) : security;
   }
@@ -53,7 +53,7 @@ export class ContainerEngine {
     return this.#find(`/images/${reference}/json`, imageSchema);
   }
 
-  /** The same, but an image that is named by `NAME@sha256:…` is pulled if it is missing. */
+  /** Like `image`, but pulls a missing image that is named by `NAME@sha256:…`. */
   async ensureImage(reference: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
     const had = await this.image(reference);
     if (!had.ok) return had;
@@ -63,7 +63,7 @@ export class ContainerEngine {
     return this.#fetch(reference, { method: 'POST', path: '/images/create', query, signal });
   }
 
-  /** Asks the registry for a name in full, even if the engine has it. Answers why that failed, or `null`. */
+  /** Pulls a fully qualified name even if the engine has it. Returns the reason for a failure, or `null`. */
   async pull(fromImage: string, signal: AbortSignal): Promise<string | null> {
     const asked: Call = { method: 'POST', path: '/images/create', query: { fromImage }, signal };
     const said = await call(this.socket, asked, textOf);
@@ -101,7 +101,7 @@ export class ContainerEngine {
     return call(this.socket, { method: 'DELETE', path: `/images/${name}`, allow: [404] }, textOf);
   }
 
-  /** Answers its id. It runs nothing yet. */
+  /** Creates the container without starting it, and returns its id. */
   async create(name: string, body: ContainerSpec): Promise<Outcome<string>> {
     const path = misreadPath(body);
     if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
@@ -114,18 +114,18 @@ export class ContainerEngine {
     return call(this.socket, { method: 'POST', path: `/containers/${container}/start`, allow: [304] }, textOf);
   }
 
-  /** `null` if there is none. */
+  /** Returns `null` if the container does not exist. */
   inspect(container: string): Promise<Outcome<Container | null>> {
     return this.#find(`/containers/${container}/json`, containerSchema);
   }
 
-  /** Running or not, those that carry every one of the labels. */
+  /** Lists the containers, running or not, that have all the labels. */
   list(labels: Readonly<Record<string, string>>): Promise<Outcome<z.infer<typeof listSchema>>> {
     const filters = JSON.stringify({ label: Object.entries(labels).map(([name, value]) => `${name}=${value}`) });
     return this.#read({ method: 'GET', path: '/containers/json', query: { all: 'true', filters } }, listSchema);
   }
 
-  /** Of a container that was started: its exit code once it has ended. */
+  /** Waits for a started container to exit, and returns its exit code. */
   async wait(container: string, signal: AbortSignal): Promise<Outcome<number>> {
     const asked: Call = { method: 'POST', path: `/containers/${container}/wait`, signal };
     const ended = await this.#read(asked, z.object({ StatusCode: z.int() }));
@@ -133,8 +133,8 @@ export class ContainerEngine {
   }
 
   /**
-   * Before its start: all that it will write, without the engine's log, of which Podman loses lines under load. `read`
-   * resolves when the output has ended or was cut.
+   * Streams all output of a container; call it before the start. It bypasses the engine's log, where Podman loses lines
+   * under load. `read` resolves when the stream closes.
    */
   attach(
     container: string,
@@ -154,7 +154,7 @@ export class ContainerEngine {
     return call(this.socket, { method: 'DELETE', path, query: { force: 'true', v: 'true' }, allow: [404] }, textOf);
   }
 
-  /** A pull or load tells a failure in the middle of an answer that began well. So only the image counts. */
+  /** A pull or load can fail in the middle of a successful HTTP response, so check that the image exists afterwards. */
   async #fetch(reference: string, asked: Call): Promise<Outcome<ContainerImage>> {
     const said = await call(this.socket, asked, textOf);
     const found = await this.image(reference);

@@ -10,7 +10,7 @@ import { messageOf } from '../../system/errors.ts';
 const API_MINOR = { older: 41, newer: 44 };
 const TOO_OLD = /client version (\S+) is too old/;
 const TOO_NEW = /client version \S+ is too new/;
-/** How long an engine may be silent in a call that has no signal of its own. */
+/** The idle timeout of a call that has no abort signal. */
 const SILENCE_MS = 60_000;
 
 export interface Call {
@@ -19,9 +19,9 @@ export interface Call {
   readonly query?: Readonly<Record<string, string>>;
   /** A stream is sent as a tar archive, all else as JSON. */
   readonly body?: object;
-  /** With it, the call may take any time. */
+  /** With a signal, the call has no timeout. */
   readonly signal?: AbortSignal;
-  /** Statuses beside 2xx that are answers and not refusals. */
+  /** Statuses besides 2xx that count as success. */
   readonly allow?: readonly number[];
 }
 
@@ -44,7 +44,10 @@ export async function call<T>(
   }
 }
 
-/** Asked before every call: a package upgrade replaces the engine under a daemon, and a stream cannot be sent twice. */
+/**
+ * Negotiates before every call: a package upgrade can replace the engine at any time, and a streamed body cannot be
+ * resent.
+ */
 async function versionFor(socket: string, { signal }: Call): Promise<string> {
   const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
   const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);

@@ -8,7 +8,7 @@ import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';
 import type { ContainerImage } from './model.ts';
 
-/** How long a pull or a load may take where the caller sets no end. */
+/** The default timeout of a pull or load. */
 const FETCH_MS = 3_600_000;
 
 /** Writable in every container. */
@@ -17,27 +17,27 @@ export const SCRATCH = ['/tmp', '/var/tmp', '/run'] as const;
 export interface ImagesOptions {
   readonly engine: ContainerEngine;
   readonly fleet: string;
-  /** Holds a file for each release whose archive the engine was given. */
+  /** Holds a marker file for each release whose archive was loaded into the engine. */
   readonly directory: string;
   readonly releaseDirectory: (release: Digest) => string;
 }
 
 export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
-  /** Of the image, or of its archive. */
+  /** The digest of the image or of its archive. */
   readonly digest: Digest;
 }
 
-/** The images of releases, as the engine has them. */
+/** Manages the images of releases in the container engine. */
 export class ReleaseImages {
   readonly #options: ImagesOptions;
-  /** A release never changes, and its archive may be large. */
+  /** Cached, because a release never changes and its archive may be large. */
   readonly #archives = new Map<Digest, ImageArchive>();
 
   constructor(options: ImagesOptions) {
     this.#options = options;
   }
 
-  /** Pulls or loads it where the engine lacks it, and refuses one that could not run under the contract. */
+  /** Pulls or loads the image if the engine lacks it. Refuses an image that cannot run under the launch contract. */
   async ensure(
     release: Digest,
     { program, manager, args }: LaunchContract,
@@ -77,7 +77,7 @@ export class ReleaseImages {
     return had.ok ? ok({ ...had.value, digest: reference.split('@')[1] as Digest }) : had;
   }
 
-  /** The name only finds the image. It counts if it has the archive's layers, and then runs by its id (I2). */
+  /** The tag only locates the image. It is accepted if it has the archive's layers, and then runs by id (I2). */
   async #load(release: Digest, artifact: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
     const { engine, directory, releaseDirectory } = this.#options;
     const file = join(releaseDirectory(release), artifact);
@@ -110,7 +110,7 @@ export class ReleaseImages {
 
 const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
 
-/** For any other volume the engine would make a directory that ends with the container. */
+/** Whether a volume has a mount. Otherwise the engine would create a directory that is deleted with the container. */
 const isPlaced = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>
   [
     ...SCRATCH,

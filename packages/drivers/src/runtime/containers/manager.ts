@@ -15,10 +15,10 @@ import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
 import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spec.ts';
 
-/** Looks at the runtime's own process until it is the launcher: so often, in milliseconds, and so many times. */
+/** Polling for the container runtime to exec the launcher: the interval and the number of attempts. */
 const LOOK_MS = 5;
 const LOOKS = 2_000;
-/** For an image that sets neither. */
+/** Defaults for an image that does not set these. */
 const USUAL = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/tmp' } as const;
 
 export interface ContainerManagerOptions {
@@ -37,11 +37,14 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
   const node = ownNode();
   const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
   const labelsOf = (name: string) => ({ 'idunn.fleet': fleet, 'idunn.activation': name });
-  /** Fleets may share an id, and never a runtime directory. */
+  /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
   const ofFleet = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
 
-  /** I6: the engine may make what a dead daemon asked for after the next one has found nothing under the name. */
+  /**
+   * Removes containers that a dead daemon requested. The engine may create one after the next daemon already found none
+   * (I6).
+   */
   async function removeUnstarted(): Promise<void> {
     const listed = await engine.list(ofFleet);
     for (const { Id, State, Labels } of listed.ok ? listed.value : []) {
@@ -49,7 +52,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     }
   }
 
-  /** By its labels, which nobody can change, where somebody has renamed it. */
+  /** Finds the container by name, or by its immutable labels if someone renamed it. */
   async function locate(name: string): Promise<Outcome<Container | null>> {
     const named = await engine.inspect(unitOf(name));
     if (!named.ok || named.value !== null) return named;
@@ -84,7 +87,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     return begun.ok ? made : begun;
   }
 
-  /** The engine may answer before its runtime has become the launcher. */
+  /** Waits for the launcher, because the engine may reply before its runtime has run `exec`. */
   async function whenEntered({ name, words }: Start, pid: number): Promise<void> {
     const { opened } = managedFiles(runtime, name);
     for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
@@ -135,14 +138,15 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
       const removed = found.ok && found.value !== null ? await engine.remove(found.value.Id) : found;
       return removed.ok ? ok('removed') : removed;
     },
-    // A container's control group empties with its first process, and the supervisor watches that.
+    // No events are needed: the supervisor watches the container's control group, which empties when its first process
+    // exits.
     subscribe() {},
     close() {},
     images: { inside: { node: node.words, log: LOG_INSIDE, streams: STREAMS_INSIDE }, program },
   };
 }
 
-/** Engines tell a signal as a shell does. */
+/** Engines report a signal as 128 plus its number, as a shell does. */
 function exitOf(code: number): Exit {
   const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
   return signal === undefined ? { code, signal: null } : { code: null, signal };

@@ -19,12 +19,12 @@ export interface ContainerSpec {
   };
 }
 
-/** `nogroup`. The directories of an image that Idunn has built belong to it, and its program joins it. */
+/** The group `nogroup`. It owns the directories of an image that Idunn built, and the program runs with it. */
 export const IMAGE_GROUP = 65_534;
 
 const words = z.array(z.string()).nullish();
 
-/** What an image says of its own program. */
+/** The image's own run configuration. */
 export const imageConfigSchema = z.object({
   Entrypoint: words,
   Cmd: words,
@@ -61,7 +61,7 @@ export const containerSchema = z.object({
 });
 export type Container = z.infer<typeof containerSchema>;
 
-/** Podman 4.3 tells that it is rootless only in a field of its own. */
+/** Podman 4.3 reports rootless mode only in its own field. */
 export const securitySchema = z
   .object({ SecurityOptions: words, Rootless: z.boolean().optional() })
   .transform(({ SecurityOptions, Rootless }) => ({

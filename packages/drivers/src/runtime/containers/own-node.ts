@@ -12,7 +12,7 @@ export interface OwnNode {
 
 /** This Node with its loader and libraries, so that it runs in any image: also in an empty one, or one with musl. */
 export function ownNode(): OwnNode {
-  // With its network, a report asks for the name of every open socket's address.
+  // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(process.report, { excludeNetwork: true });
   const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] };
   const libraries = sharedObjects.filter((file) => file.startsWith('/') && file.includes('.so'));

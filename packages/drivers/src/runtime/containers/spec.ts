@@ -13,10 +13,13 @@ import { INSIDE, type OwnNode } from './own-node.ts';
 export const LOG_INSIDE = `${INSIDE}/log`;
 export const STREAMS_INSIDE = [`${INSIDE}/stdin`, `${INSIDE}/stdout`, `${INSIDE}/stderr`] as const;
 
-/** The launcher's loader would run what the image lists there before the grant, with the state mounted (I1). */
+/**
+ * Masks the image's preload list. The launcher's loader would run that code before the grant, with the state mounted
+ * (I1).
+ */
 const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', writable: false } as const;
 
-/** What an engine lets anybody change in a container that runs. */
+/** The limits that can be changed on a running container. */
 const ADJUSTABLE = ['Memory', 'CpuQuota', 'PidsLimit'] as const;
 const GIVEN = 'idunn.given';
 
@@ -58,13 +61,14 @@ export async function specOf(
   ];
   const network = isolation?.network === false ? 'none' : contract.network;
   const granted = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
-  // Where it can write, a program finds what the image has in /run and /var/tmp.
+  // In a writable container, do not cover the image's /run and /var/tmp with a tmpfs.
   const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
   const scratch = [...usual, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
-  // The image's variables are the program's. The launcher must not act on such as LD_PRELOAD and NODE_OPTIONS.
+  // Blank the image's variables for the launcher, which must not obey LD_PRELOAD or NODE_OPTIONS. The program still
+  // gets them.
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
-  // A device that has gone since planning is named by the engine.
+  // Ignore errors here: the engine reports a device that disappeared since planning.
   const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
   return ok({
     Image: image.Id,
@@ -80,7 +84,7 @@ export async function specOf(
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
       GroupAdd: [...groups, ...(contract.writable === true ? [IMAGE_GROUP] : [])].map(String),
       ReadonlyRootfs: contract.writable !== true,
-      // Many images listen on port 80, and the network is theirs alone.
+      // Many images listen on port 80. That is safe, because the container has its own network namespace.
       ...(contract.port === undefined ? {} : { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
     },
   });
@@ -90,8 +94,8 @@ export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<R
   Object.fromEntries((Config.Env ?? []).map((line) => [line.split('=', 1)[0], line.slice(line.indexOf('=') + 1)]));
 
 /**
- * The engine follows a link where a store should be, and would mount whatever it leads to. So a link is refused, and
- * each store is mounted over itself too: the program then cannot put one there.
+ * The engine would follow a symbolic link at a store's path and mount its target. So links are refused, and each store
+ * is also mounted over itself, which stops the program from creating one.
  */
 async function storeMounts(
   { contract, runs, attached }: ManagedStart<ContainerContract>,
@@ -115,7 +119,7 @@ async function storeMounts(
   return ok(mounts);
 }
 
-/** How a container differs from what it was given; `null` if it does not. */
+/** Describes how a container was changed since its creation; `null` if it was not. */
 export function changeOf({ Image, State, Config, HostConfig }: Container): string | null {
   if (State.Status === 'paused') return 'it is paused';
   const { Name: policy } = HostConfig['RestartPolicy'] as { readonly Name: string };

@@ -5,7 +5,7 @@ import { ContainerEngine } from './engine.ts';
 const PROVES = 'the image by its digest, and the end of every process of a container';
 const UNLABELLED = 'SELinux is on, but does not confine Idunn’s containers: they run with label=disable';
 
-/** Asks the engine who it is. It starts nothing. */
+/** Checks that the engine responds, without starting anything. */
 export async function tryContainers(socket: string): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();

@@ -9,7 +9,7 @@ import { logPathIn } from '../activations/log-names.ts';
 import { bytesOf, statsOf } from './log-cursor.ts';
 import type { LogName } from './port.ts';
 
-/** What can fail before a launch. It is also the name of the process under which its log is kept. */
+/** The steps that can fail before a launch. Each is also the process name of its log. */
 export type FailedPart = 'build' | 'rehearsal';
 
 /** Of a longer log, half of this is kept from each end. */
@@ -20,15 +20,15 @@ const FIRST_LINES = 10;
 /** The command line shows no more of a refusal's last lines. */
 const SHOWN_LAST_LINES = 30;
 const LINE_CHARACTERS = 2_000;
-/** The most that a binding's `log_files` permits. */
+/** The highest `log_files` that a binding allows. */
 const ROTATED_LIMIT = 100;
 
 const prefixOf = (part: string): string => `failed-${part}-`;
 
-/** The log belongs to no launch. */
+/** Whether this is the log of a failed build or rehearsal, which belongs to no launch. */
 export const isFailureLog = ({ activation, process }: LogName): boolean => activation.startsWith(prefixOf(process));
 
-/** A log with its rotated files, within the limit. Without a redactor, its secrets must have been taken out. */
+/** Reads a log with its rotated files, within the limit. Without a redactor, the files must be redacted already. */
 export async function wholeLog(log: string, redactor?: Redactor): Promise<string> {
   const files = logFiles(log, ROTATED_LIMIT).filter(existsSync).toReversed();
   const sizes = await Promise.all(files.map(async (file) => (await statsOf(file))?.size ?? 0));
@@ -70,7 +70,7 @@ export interface FailureLog {
   readonly logs: string;
   readonly target: string;
   readonly part: FailedPart;
-  /** Without secrets. */
+  /** Already redacted. */
   readonly text: string;
 }
 
@@ -109,7 +109,10 @@ async function keep({ logs, target, part, text }: FailureLog): Promise<string> {
   return file;
 }
 
-/** A step's own log lies in the stage, which the next build replaces. The runner has taken the secrets out of it. */
+/**
+ * Saves the log of a failed build, because the next build replaces the staging directory. The runner has already
+ * redacted it.
+ */
 export const withBuildLogs = <Port extends ReleasePort>(logs: string, port: Port): Port => ({
   ...port,
   async seal(plan, signal, progress) {

@@ -4,23 +4,23 @@ import { type LogSpan, spanAfter, spansOf } from '../activations/log-times.ts';
 import type { LogName, TimedLine } from './port.ts';
 
 const READ_BYTES = 65_536;
-/** Of a longer line nothing is shown, for a secret may be cut in it (F30). */
+/** A longer line is omitted, because cutting it could expose part of a secret (F30). */
 const LINE_LIMIT_BYTES = 65_536;
 const TOO_LONG = '[a line of more than 64 KiB is left out]';
 
-/** Where to begin: at the later of the two. */
+/** Where reading starts. If both are set, the later position wins. */
 export interface Start {
   readonly lines: number | null;
   readonly sinceMs: number | null;
 }
 
-/** Reads one log over its rotated files. Text is kept a byte a character, since a read may end inside a character. */
+/** Reads one log across its rotated files. Text is held as latin1, because a read may end inside a UTF-8 character. */
 export class LogCursor {
   readonly #name: LogName;
   readonly #path: string;
   readonly #redact: (text: string) => Promise<string>;
   readonly #follows: boolean;
-  /** Where to go on if the file is replaced: rotation renames it, and taking its secrets out writes it anew. */
+  /** Where to resume if the file is replaced by rotation or redaction. */
   #start: Start;
   /** The number of the rotated file; 0 is the log itself. */
   #age = 0;
@@ -36,7 +36,7 @@ export class LogCursor {
     this.#follows = follows;
   }
 
-  /** The next lines; none at the end of what is written. A followed log gives whole lines only. */
+  /** The next lines, or none at the end of the log. When following, it returns only whole lines. */
   async next(): Promise<readonly TimedLine[]> {
     for (;;) {
       if (this.#file === null) await this.#seek();
@@ -63,7 +63,7 @@ export class LogCursor {
     this.#file = { inode: (await statsOf(this.#pathOf(age)))?.ino ?? 0, spans: null };
   }
 
-  /** The file was copied aside and emptied. What was not read yet is in the copy, unless only its end was copied. */
+  /** Handles a rotation. Unread bytes are in the rotated copy, unless only the log's end was copied. */
   async #rotated(): Promise<void> {
     const before = (await bytesOf(this.#pathOf(1), this.#offset - this.#rest.length - 1, this.#offset)) ?? '';
     if (before === `\n${this.#rest}`) return this.#open(1, this.#offset);
@@ -100,7 +100,8 @@ export class LogCursor {
     this.#offset += bytes.length;
     this.#rest = rest.slice(0, LINE_LIMIT_BYTES + 1);
     const texts = await this.#redacted(parts.map((part) => (part.length > LINE_LIMIT_BYTES ? TOO_LONG : utf8(part))));
-    // The secrets go only after the file is replaced, so they were still known if it is the same now.
+    // Secrets are deleted only after the file is replaced. So if the inode is unchanged, the redaction above was
+    // complete.
     if ((await statsOf(path))?.ino !== stats.ino) return [];
     const spans = [...file.spans, ...file.spans.slice(-1).map((last) => spanAfter(last, stats))];
     let at = 0;
@@ -116,7 +117,7 @@ export class LogCursor {
     return lines;
   }
 
-  /** A secret of several lines becomes one. The gap goes to the front, so that no line gets too early a time. */
+  /** A multi-line secret collapses into one line. Pad at the front, so that no line gets too early a time. */
   async #redacted(lines: readonly string[]): Promise<readonly (string | undefined)[]> {
     if (lines.length === 0) return [];
     const clean = (await this.#redact(lines.join('\n'))).split('\n');
@@ -124,13 +125,16 @@ export class LogCursor {
   }
 }
 
-/** Where the bytes end that are known to be older than a time. */
+/** The end offset of the bytes known to be older than `sinceMs`. */
 function endBefore(spans: readonly LogSpan[], sinceMs: number): number {
   const first = spans.findIndex(({ toMs }) => toMs >= sinceMs);
   return (first === -1 ? spans.at(-1) : spans[first - 1])?.end ?? 0;
 }
 
-/** The place after the line break that is so many back from `end`; at the file's beginning some are `left`. */
+/**
+ * The offset after the `breaks`-th line break before `end`. `left` counts the breaks still missing at the start of the
+ * file.
+ */
 async function backOver(path: string, end: number, breaks: number): Promise<{ offset: number; left: number }> {
   let left = breaks;
   if (left === 0) return { offset: end, left };

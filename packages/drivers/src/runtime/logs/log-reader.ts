@@ -41,7 +41,7 @@ async function listLogs(directory: string): Promise<readonly LogName[]> {
   const begun = new Map<string, number>();
   for (const name of names) {
     const path = join(directory, fileOf(name));
-    // A log is written anew when its secrets are taken out, so the file may be younger than the log.
+    // Redaction rewrites the file, so its creation time may be later than the log's start.
     const [first] = spansIn((await bytesOf(timesOf(path), 0, 64)) ?? '');
     const atMs = first?.fromMs ?? (await statsOf(path))?.birthtimeMs ?? 0;
     begun.set(name.activation, Math.min(atMs, begun.get(name.activation) ?? atMs));
@@ -78,7 +78,7 @@ async function* readLogs(
   }
 }
 
-/** The lines of several logs to their ends, each time the one that is known to be there first. */
+/** Merges the lines of several logs by time. */
 async function* merged(cursors: readonly LogCursor[]): AsyncGenerator<TimedLine> {
   const waiting = new Map<LogCursor, TimedLine[]>();
   const fill = async (cursor: LogCursor): Promise<void> => {
@@ -95,7 +95,7 @@ async function* merged(cursors: readonly LogCursor[]): AsyncGenerator<TimedLine>
   }
 }
 
-/** Answers the files of a directory that changed since the last answer; `null` when `signal` aborted. */
+/** Returns a function that waits for changed files in the directory. It returns `null` once `signal` aborts. */
 function changes(directory: string, signal: AbortSignal): () => Promise<readonly string[] | null> {
   const dirty = new Set<string>();
   let failure: Error | null = null;

@@ -2,34 +2,34 @@
 export interface LogName {
   readonly activation: string;
   readonly process: string;
-  /** Where the target has several. */
+  /** Set if the target has several replicas. */
   readonly replica?: number;
   readonly scaledAway?: true;
 }
 
 export interface LogRequest {
-  /** The logs whose lines so far are wanted. */
+  /** The logs whose existing lines to return. */
   readonly logs: readonly LogName[];
-  /** Of each, at most so many lines from the end. */
+  /** The maximum number of lines from the end of each log. */
   readonly lines: number | null;
   /** Only lines that may have been written at this time or later. */
   readonly sinceMs: number | null;
-  /** The logs, also later ones, whose new lines are wanted; `null`: the reading ends with what is there. */
+  /** Selects the logs to follow, including future ones. With `null`, reading stops at the current end. */
   readonly follows: ((log: LogName) => boolean) | null;
 }
 
-/** A line that was ended between two times of the wall clock. */
+/** A line that was completed between two wall-clock times. */
 export interface TimedLine extends LogName {
   readonly line: string;
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** The logs of targets, with everything that was bound as a secret taken out (F30). */
+/** Reads the logs of targets, with all bound secrets redacted (F30). */
 export interface LogReader {
   tail(target: string, activation: string, lines: number): Promise<readonly string[]>;
   /** Every log that is kept, in the order of the launches. */
   list(target: string): Promise<readonly LogName[]>;
-  /** The lines so far in the order of their times, then `end`, then what is followed until `signal` aborts. */
+  /** Yields the existing lines by time, then `end`, then new lines until `signal` aborts. */
   read(target: string, asked: LogRequest, signal: AbortSignal): AsyncIterable<TimedLine | 'end'>;
 }

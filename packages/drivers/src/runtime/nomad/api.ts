@@ -21,7 +21,7 @@ export interface NomadAsk {
 }
 
 export interface NomadAnswer<Value> {
-  /** `null`: Nomad has no such thing. */
+  /** `null` if the object does not exist in Nomad. */
   readonly value: Value | null;
   readonly index: string;
 }
@@ -51,7 +51,7 @@ export async function askNomad<Value>(
     const [status, said] = [answer.statusCode ?? 0, await text(answer)];
     const index = String(answer.headers['x-nomad-index'] ?? 0);
     if (status === 200) return ok({ value: shape.parse(JSON.parse(said)), index });
-    // Any web server says 404. Only Nomad's own is evidence of absence (I10).
+    // Any web server can return 404. Only Nomad's own is evidence of absence (I10).
     if (status === 404 && answer.headers['x-nomad-index'] !== undefined) return ok({ value: null, index });
     const reason = `${status} ${said.replace(/\s+/g, ' ').trim().slice(0, 500)}`;
     return refused(refusal('nomad-request-refused', `Nomad at ${address} answers ${url.pathname} with ${reason}.`));

@@ -3,23 +3,25 @@ import type { ResourceLimits } from '@idunn/release';
 import { enforcesResources, type NomadNode } from './node.ts';
 
 const MEBIBYTE = 1_048_576;
-/** What is reserved where the binding says nothing. */
+/** The reservation when the binding sets no limits. */
 const RESERVED = { CPU: 100, MemoryMB: 128 } as const;
-/** In nanoseconds. After it Nomad would end the allocation of a node that lost its servers, once the node is back. */
+/**
+ * In nanoseconds. After this time, Nomad would stop the allocation of a disconnected node when that node reconnects.
+ */
 const TEN_YEARS = 10 * 365 * 86_400 * 1e9;
 
 export interface JobOrder {
   readonly id: string;
   readonly target: string;
   readonly node: NomadNode;
-  /** Idunn's own words: Nomad fills in `${…}`, and shows them to everybody who may read jobs. */
+  /** Only Idunn's own arguments: Nomad interpolates `${…}`, and anyone who may read jobs can see them. */
   readonly argv: readonly [string, ...string[]];
   /** `null`: the agent's own user. */
   readonly user: string | null;
   readonly limits: ResourceLimits;
 }
 
-/** A job that Nomad runs once, on one node, and never repairs. */
+/** A job that Nomad runs once, on one node, and never restarts or reschedules. */
 export function jobOf({ id, target, node, argv: [command, ...args], user, limits }: JobOrder): Outcome<object> {
   const resources = resourcesOf(limits, node);
   if (!resources.ok) return resources;

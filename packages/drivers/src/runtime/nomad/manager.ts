@@ -30,13 +30,13 @@ const STARTER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './starter.ts' : './starter.js', import.meta.url),
 );
 const RECEIPT = '.receipt';
-/** A start is looked for so often and so many times. Nomad is asked at every tenth look. */
+/** Polling for a start: the interval and the number of attempts. Every tenth attempt also queries Nomad. */
 const LOOK_MS = 20;
 const LOOKS = 3_000;
 /** Nomad frees the resources of a predecessor a moment after its end, and then tries the placement again. */
 const LOOKS_FOR_ROOM = 100;
 const END_MS = 15_000;
-/** Between two blocking queries, and after one that failed. */
+/** The pause between two blocking queries, and after a failed one. */
 const REST_MS = 50;
 const RETRY_MS = 1_000;
 
@@ -95,7 +95,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
       pidNamespace: ownPidNamespace(),
       receipt: files.receipt,
     };
-    // The starter makes no log: a job that is run again must not bring back one that was deleted.
+    // Create the log here and not in the starter, so that a rerun job cannot recreate a deleted log.
     await createPrivate(request.log, '');
     await makeDirectory(this.#directory);
     await placePrivate(files.orders, JSON.stringify(orders));
@@ -109,7 +109,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
     for (let look = 1; look <= LOOKS && !this.#closed.signal.aborted; look += 1) {
       await this.#pause(LOOK_MS);
       const failed = look % 10 === 0 ? await this.#failure(name, look >= LOOKS_FOR_ROOM) : null;
-      // After the question: a program that ends at once has been started all the same.
+      // Read the receipt after the query: a program that exited at once still counts as started.
       const receipt = await this.#started(name);
       if (receipt !== null) return ok({ pid: receipt.pid, run: receipt.allocation, unit });
       if (failed !== null) return failed;
@@ -133,7 +133,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
   }
 
   async find(name: string): Promise<Evidence<ManagedState>> {
-    // Before Nomad is asked, so that its answer knows the receipt's allocation.
+    // Read the receipt first, so that Nomad's reply includes its allocation.
     const receipt = await this.#started(name);
     const [job, allocations] = await Promise.all([
       askNomad(this.#options.settings(), `job/${this.#id(name)}`, ANSWERS.job),
@@ -151,7 +151,8 @@ export class NomadManager implements ProcessManager<NomadContract> {
     const purge = { method: 'DELETE', query: { purge: 'true' } } as const;
     const purged = await askNomad(this.#options.settings(), `job/${this.#id(name)}`, z.unknown(), purge);
     if (!purged.ok) return purged;
-    // Nomad ends the task in its own time, and without control groups only its process group.
+    // Kill the group ourselves: Nomad stops the task later, and without control groups it signals only the process
+    // group.
     const group = this.#receipt(name)?.group;
     if (group !== undefined) {
       if (process.geteuid?.() === 0) killGroup(group);
@@ -168,7 +169,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
     void this.#watch(listener);
   }
 
-  /** Whenever one of the fleet's jobs changes, all that were started are told: looking at one costs little. */
+  /** When any job of the fleet changes, notifies the listener about all started ones, because checking one is cheap. */
   async #watch(listener: (name: string) => void): Promise<void> {
     const { signal } = this.#closed;
     for (let index = '0'; !signal.aborted; await this.#pause(index === '0' ? RETRY_MS : REST_MS)) {
@@ -185,7 +186,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
     this.#closed.abort();
   }
 
-  /** The receipt, once its process is no starter any more. */
+  /** Returns the receipt once the starter has run `exec`. */
   async #started(name: string): Promise<StarterReceipt | null> {
     const receipt = this.#receipt(name);
     if (receipt === null) return null;

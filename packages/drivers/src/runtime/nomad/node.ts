@@ -36,7 +36,7 @@ export async function usableNode(settings: NomadSettings): Promise<Outcome<Nomad
 
 const unusable = (reason: string): Outcome<never> => refused(refusal('nomad-node-unusable', `${reason}.`));
 
-/** Starts nothing, so it cannot show that the token may submit jobs. */
+/** Checks Nomad without starting a job, so it cannot prove that the token may submit jobs. */
 export async function tryNomad(settings: NomadSettings): Promise<DriverTrial> {
   const found = await usableNode(settings);
   if (!found.ok) return failedTrial(found.refusal);

@@ -1,4 +1,4 @@
-/** What the starter of one allocation becomes. It lies in a private file, and never passes through Nomad. */
+/** The program that an allocation's starter runs. The orders are in a private file and never pass through Nomad. */
 export interface StarterOrders {
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;
@@ -9,7 +9,7 @@ export interface StarterOrders {
   readonly streams?: readonly [string, string, string];
   /** Where the unified hierarchy of control groups is mounted. */
   readonly hierarchy: string;
-  /** The daemon's: in any other, the starter's pid would name another process. */
+  /** The daemon's pid namespace. In another one, the starter's pid would name a different process. */
   readonly pidNamespace: string;
   /** The file for the `StarterReceipt`. */
   readonly receipt: string;

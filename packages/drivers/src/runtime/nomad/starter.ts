@@ -16,8 +16,8 @@ import { takeStreams } from '../process/gate/as-parent.ts';
 import type { StarterOrders, StarterReceipt } from './orders.ts';
 
 /**
- * The command of every job. It takes the daemon's orders, which can be taken once, and becomes the program. So a job
- * that Nomad or a person runs again starts nothing (I1). Its files are named by URL, which has no `${` in it.
+ * The command of every job. It consumes the daemon's single-use orders and execs the program, so a job that is run
+ * again starts nothing (I1). Files are passed as URLs, which cannot contain `${`.
  */
 const [, , ordersUrl = '', logUrl = '', allocation = ''] = process.argv;
 
@@ -28,7 +28,7 @@ try {
   const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as StarterOrders;
   if (readlinkSync('/proc/self/ns/pid') !== orders.pidNamespace) throw new Error('Nomad has another pid namespace');
   const receipt: StarterReceipt = { pid: process.pid, allocation, group: ownGroup(orders.hierarchy) };
-  // The receipt comes first: whoever withdraws the orders and then finds none knows that nothing will start.
+  // Write the receipt first. A daemon that deletes the orders and then finds no receipt knows that nothing will start.
   const draft = `${orders.receipt}.draft`;
   writeFileSync(draft, JSON.stringify(receipt), { mode: 0o600, flag: 'wx' });
   linkSync(draft, orders.receipt);
@@ -37,7 +37,7 @@ try {
   process.chdir(orders.cwd);
   if (orders.streams === undefined) appendOutputTo(orders.output);
   else takeStreams(orders.streams);
-  // Node ignores these, and what is ignored stays so in the program; what is caught falls back to the default.
+  // Node ignores these signals, and ignored signals survive `exec`. Caught ones are reset to the default.
   for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
   process.execve?.(orders.argv[0], [...orders.argv], { ...orders.environment });
 } catch (error) {
@@ -54,7 +54,10 @@ function appendOutputTo(log: URL | string): void {
   }
 }
 
-/** With all controllers of version 2, Nomad gives each task a group. Otherwise a task stands in the agent's. */
+/**
+ * With all cgroup v2 controllers, Nomad gives each task a group. Otherwise the task is in the Nomad agent's group, so
+ * create one.
+ */
 function ownGroup(hierarchy: string): string {
   const given = join(hierarchy, /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/');
   const isAlone = readFileSync(join(given, 'cgroup.procs'), 'utf8').trim() === String(process.pid);

@@ -29,7 +29,10 @@ type Allocation = z.infer<typeof allocation>;
 const isOver = ({ ClientStatus }: Allocation): boolean => ['complete', 'failed', 'lost'].includes(ClientStatus);
 const eventsOf = ({ TaskStates }: Allocation) => Object.values(TaskStates ?? {}).flatMap(({ Events }) => Events ?? []);
 
-/** Only the first run of the allocation that took the orders is the program. Nomad hears of it after the daemon. */
+/**
+ * Only the first run of the allocation that consumed the orders is the program. The receipt may appear before Nomad
+ * reports it running.
+ */
 export function stateOf(
   job: Answered<'job'>,
   allocations: readonly Allocation[],
@@ -52,7 +55,7 @@ function exitOf(own: Allocation): Exit | null {
   return { code: signal === null ? ended.ExitCode : null, signal };
 }
 
-/** In Nomad's words; `null` while no placement has failed. */
+/** Nomad's reason for a failed placement, or `null`. */
 export function whyUnplaced(evaluations: Answered<'evaluations'>): string | null {
   const [failed] = evaluations.flatMap(({ FailedTGAllocs }) => Object.values(FailedTGAllocs ?? {}));
   if (failed === undefined) return null;
@@ -61,7 +64,7 @@ export function whyUnplaced(evaluations: Answered<'evaluations'>): string | null
   return `no node is left: ${Object.keys(failed.ConstraintFiltered ?? {}).join(', ') || 'none is eligible'}`;
 }
 
-/** In Nomad's words; `null` while no allocation has ended. */
+/** Nomad's reason for a stopped allocation, or `null`. */
 export function whyEnded(allocations: readonly Allocation[]): string | null {
   const ended = allocations.find(isOver);
   if (ended === undefined) return null;

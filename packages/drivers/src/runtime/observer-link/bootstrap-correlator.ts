@@ -27,7 +27,7 @@ import {
 } from '@idunn/readiness';
 import { bare, wordOf } from './correlations.ts';
 
-/** The kind that the daemon's store is opened with beside its others. */
+/** The record kind that the daemon's store must be opened with. */
 export const BOOTSTRAP_KIND: RecordKind = {
   space: 'journal',
   kind: 'bootstrap-incarnation',
@@ -49,17 +49,14 @@ export interface BootstrapOptions {
 }
 
 export interface BootstrapCorrelator extends ObserverPort {
-  /**
-   * Takes a presence of the lease channel, which has checked its signatures, its order and the process that it came
-   * from. Presences of other targets are not looked at.
-   */
+  /** Accepts a presence whose signatures, sequence and process the channel has verified. Ignores other targets. */
   hear(presence: Presence): void;
   close(): void;
 }
 
 /**
- * The daemon's own correlation of the observer's target, by the same rules, so that a fleet can begin and a broken
- * observer can be replaced. Its receipts are named `bootstrap:…` and never pass for an observer's. Throws
+ * The daemon correlates the observer's own target, by the observer's rules, so that a fleet can start and a broken
+ * observer can be replaced. Its receipts start with `bootstrap:` and cannot be mistaken for an observer's. Throws
  * `StoreFault`.
  */
 export async function createBootstrapCorrelator(options: BootstrapOptions): Promise<BootstrapCorrelator> {
@@ -150,7 +147,7 @@ export async function createBootstrapCorrelator(options: BootstrapOptions): Prom
     return ok('acknowledged');
   }
 
-  /** Only current activations are remembered, and the one that may become current next (I5). */
+  /** Drops the presence of spent activations. Only current ones and a possible successor are kept (I5). */
   function forgetPast(): void {
     const spent = new Set([...records.values()].flatMap((record) => record.spent));
     for (const activation of heard.keys()) if (spent.has(activation)) heard.delete(activation);
@@ -185,5 +182,5 @@ export async function createBootstrapCorrelator(options: BootstrapOptions): Prom
   };
 }
 
-/** Most activations of the observer's target whose newest presence is kept. */
+/** The limit on activations of the observer's target whose newest presence is kept. */
 const MAX_HEARD = 16;

@@ -4,12 +4,8 @@ import type { BootstrapCorrelator } from './bootstrap-correlator.ts';
 import type { ObserverDriver } from './observer-link.ts';
 
 /**
- * Who correlates which target: the observer every target but its own. Its own is published to the daemon's bootstrap
- * correlator, and to the observer that is linked; while that one works, its word about another incarnation of itself,
- * the upgrade that is to take its place, is the word that counts. No observer is asked about itself.
- *
- * @example
- * const observerFor = chooseObserver({ observerTarget: 'observer', link, bootstrap });
+ * Chooses who correlates a target. The observer handles every target but its own. That one goes to both the daemon's
+ * bootstrap correlator and the linked observer. A working observer judges its own upgrade, but never itself.
  */
 export function chooseObserver(parts: {
   readonly observerTarget: string;
@@ -18,7 +14,9 @@ export function chooseObserver(parts: {
 }): (target: string) => ObserverPort {
   const { observerTarget, link, bootstrap } = parts;
 
-  /** The incumbent is told as well, but one that cannot take it does not keep itself from being replaced. */
+  /**
+   * Also publishes to the running observer, but ignores its failure, so that a broken observer can still be replaced.
+   */
   async function tellBoth(
     tell: (port: ObserverPort) => Promise<Outcome<'acknowledged'>>,
   ): Promise<Outcome<'acknowledged'>> {
@@ -43,7 +41,7 @@ export function chooseObserver(parts: {
     subscribe(listener) {
       bootstrap.subscribe(listener);
       link.subscribe((event) => {
-        // A link that comes or goes may change whose word counts.
+        // A link change can switch which of the two correlators is used.
         if (event.kind === 'link' || event.correlation.incarnation.startsWith(`${observerTarget}@`)) listener(event);
       });
     },

@@ -11,8 +11,8 @@ import type {
 import { MAX_CORRELATIONS } from './limits.ts';
 
 /**
- * The newest verified word of the observer about each incarnation. Each method answers the correlation that changed in
- * more than its age, or `null`.
+ * The observer's newest verified statement about each incarnation. Each method returns the correlation if more than its
+ * age changed, or `null`.
  */
 export class Correlations {
   readonly #held = new Map<IncarnationKey, Correlation>();
@@ -25,9 +25,7 @@ export class Correlations {
     this.#held.clear();
   }
 
-  /**
-   * A statement is the whole word about presence; a receipt stays only with the very launch and epoch it names (I5).
-   */
+  /** A statement replaces the presence. A Ready receipt is kept only for the same activation and epoch (I5). */
   present(statement: PresentStatement, atMs: number): Correlation | null {
     const { incarnation, activation, state, epoch, presenceSequence, fresh, disagreements } = statement;
     const before = this.get(incarnation)?.ready ?? null;
@@ -42,7 +40,7 @@ export class Correlations {
     });
   }
 
-  /** A receipt counts beside the statement that it completes, never alone (I4). */
+  /** A receipt counts only together with a matching statement (I4). */
   ready(said: { receipt: ReadyReceipt; digest: Digest; envelope: Envelope }, atMs: number): Correlation | null {
     const { incarnation, activation, epoch, presenceSequence: sequence } = said.receipt;
     const held = this.get(incarnation);
@@ -84,7 +82,7 @@ export class Correlations {
     });
   }
 
-  /** What the observer acknowledged is how it stands until it says more. */
+  /** Applies a request that the observer acknowledged, until its next statement arrives. */
   acknowledged(request: ObserverRequest): Correlation | null {
     switch (request.kind) {
       case 'anchor':
@@ -96,7 +94,7 @@ export class Correlations {
         return this.get(incarnation)?.activation === activation ? null : this.#put(bare(incarnation, activation));
       }
       case 'demote':
-        // One that another took the place of may be demoted too: the word about the current one stands.
+        // Demoting an activation that was already replaced must not clear the current one.
         return this.get(request.incarnation)?.activation === request.activation
           ? this.#put(bare(request.incarnation, null))
           : null;
@@ -124,6 +122,6 @@ export const bare = (incarnation: IncarnationKey, activation: string | null): Co
   disagreements: [],
 });
 
-/** All that a correlation says but which presence said it, and when. */
+/** The correlation without its sequence and time, for detecting changes. */
 export const wordOf = ({ activation, present, ready, disagreements }: Correlation): string =>
   JSON.stringify([activation, present?.state, present?.epoch, present?.fresh, ready?.receipt, disagreements]);

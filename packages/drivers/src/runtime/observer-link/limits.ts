@@ -1,9 +1,9 @@
-/** Waits between two attempts to reach the observer, in milliseconds; each doubles the one before. */
+/** The reconnect delay doubles from the first value up to the second. */
 export const RECONNECT_FROM_MS = 20;
 export const RECONNECT_TO_MS = 2_000;
 /** How long the observer may take to acknowledge a request, in milliseconds. */
 export const REQUEST_LIMIT_MS = 10_000;
-/** Most requests that wait for the observer's answer. */
+/** The limit on requests that await the observer's reply. */
 export const MAX_REQUESTS = 8_192;
-/** Most incarnations whose newest word is kept. */
+/** The limit on incarnations whose newest statement is kept. */
 export const MAX_CORRELATIONS = 8_192;

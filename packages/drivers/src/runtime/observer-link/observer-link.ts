@@ -37,9 +37,9 @@ export interface ObserverLinkOptions {
 }
 
 export interface ObserverDriver extends ObserverPort, LinkPort {
-  /** The observer that is linked now, by its own signed word; `null` while the link is down. */
+  /** The linked observer's signed identity; `null` while the link is down. */
   peer(): ObserverSelf | null;
-  /** The observer is known to be there: a wait before the next attempt ends now. */
+  /** Reconnects now, without waiting for the backoff. Call it when the observer is known to be running. */
   hurry(): void;
   close(): void;
 }
@@ -51,9 +51,9 @@ interface Waiting {
 }
 
 /**
- * The link to the observer program. It reconnects for ever; after each connection the observer tells everything it
- * holds, and only then is the link up. While it is down every `read` is unknown (I10) and every request is refused at
- * once as `observer-unreachable`; nothing is published again by itself.
+ * The link to the observer. It always reconnects, and counts as up only after the observer has sent its full state.
+ * While it is down, `read` returns unknown (I10) and requests fail at once with `observer-unreachable`. It republishes
+ * nothing by itself.
  */
 export function createObserverLink(options: ObserverLinkOptions): ObserverDriver {
   const { clock, timers, ids } = options;
@@ -67,7 +67,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
   let cancelSilence: (() => void) | null = null;
   let heardAtMs = clock.monotonicMs();
   let closed = false;
-  /** Why it is not linked now, once an attempt or a link has ended. */
+  /** Why the last connection or attempt failed. */
   let loss: string | null = null;
   const watchers: (() => void)[] = [];
 
@@ -97,7 +97,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
     socket.once('close', () => lost(socket, because));
   }
 
-  /** A link on which even the heartbeat is missing is down, whatever the socket says (I10). */
+  /** Closes a link whose heartbeats have stopped, even if the socket looks open (I10). */
   function watchSilence(socket: Socket): void {
     const leftMs = heardAtMs + SILENCE_MS - clock.monotonicMs();
     if (leftMs <= 0) return void socket.destroy(new Error(`the observer has said nothing for ${SILENCE_MS} ms`));
@@ -189,7 +189,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
     async publishExpected(incarnation, expected) {
       const { target } = expected;
       const keys = options.anchors(target).map(({ keyId, publicKey }) => ({ keyId, publicKey }));
-      // In this order on one link: what the Expected is judged by is there when it comes.
+      // Both go over one link in order, so the observer has the anchor before the Expected arrives.
       const [anchored, published] = await Promise.all([
         ask({ kind: 'anchor', target, keys }),
         ask({ kind: 'publish-expected', incarnation, expected }),
@@ -233,6 +233,6 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
 const unreachable = (because: string): Outcome<never> =>
   refused(refusal('observer-unreachable', `The observer cannot be asked: ${because}.`));
 
-/** The observer's own code where this version knows it. */
+/** Keeps the observer's refusal code if this version knows it. */
 const refusedBy = ({ code, reason }: { code: string; reason: string }): Outcome<never> =>
   refused(isCode(code) ? refusal(code, reason) : refusal('observer-refused', `${code}: ${reason}`));

@@ -32,13 +32,13 @@ import {
 } from '@idunn/readiness';
 import type { z } from 'zod';
 
-/** Who the observer is itself, as it signed it on this connection. */
+/** The observer's identity, as signed on this connection. */
 export interface ObserverSelf {
   readonly incarnation: IncarnationKey;
   readonly activation: string;
 }
 
-/** What the observer said, verified. */
+/** A verified message from the observer. */
 export type ObserverWord =
   | { readonly kind: 'welcome'; readonly self: ObserverSelf }
   | { readonly kind: 'statement'; readonly statement: PresentStatement }
@@ -64,15 +64,15 @@ export interface SessionSocket {
 export interface SessionOptions {
   readonly audience: Header['audience'];
   readonly authority: SigningKey;
-  /** The trust anchor of the observer's target: nothing else can sign what counts here. */
+  /** The trust anchor of the observer's target. Only messages signed with it are accepted. */
   readonly observer: VerificationKey;
   readonly ids: Ids;
   readonly log: (text: string) => void;
 }
 
 /**
- * One connection to the observer. It greets with a fresh challenge; what follows the signed welcome must have rising
- * sequences, so that nothing that was said on an earlier connection counts on this one (I5).
+ * One connection to the observer. It opens with a fresh challenge. Messages after the signed welcome must have rising
+ * sequence numbers, so none can be replayed from an earlier connection (I5).
  */
 export class Session {
   readonly #socket: SessionSocket;
@@ -147,7 +147,7 @@ export class Session {
     return opened.ok ? ok(opened.value.payload) : opened;
   }
 
-  /** Only the answer to this connection's own challenge opens it; a welcome of another one is a replay (I5). */
+  /** Accepts only a welcome that answers this connection's challenge; any other is a replay (I5). */
   #welcome(welcome: z.infer<typeof welcomeSchema>): Outcome<ObserverWord> {
     const { header, challenge, incarnation, activation, requestSequence } = welcome;
     if (challenge !== this.#challenge || this.#heard !== null) return dropped('it answers no challenge of this link');

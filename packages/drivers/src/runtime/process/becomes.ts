@@ -3,7 +3,7 @@ import { isAbsolute, normalize, resolve, sep } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
 import type { Ticket } from './ticket.ts';
 
-/** What stands in argv of a running program, and the directory that relative words count from. */
+/** The argv of a running program, and the directory that relative paths resolve against. */
 interface CommandLine {
   readonly words: readonly string[];
   readonly cwd: string;
@@ -13,18 +13,19 @@ type Sealed = Pick<NonNullable<Ticket['becomes']>, 'module'> & { readonly file: 
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 const CLASS_PATH = words('-cp -classpath --class-path');
-/** Options of interpreters whose next word is a file that is not the program. */
+/** Interpreter options whose value is a file other than the program. */
 const TAKES_FILE = words('-r --require --import --loader --experimental-loader --env-file --env-file-if-exists');
-/** After these the program stands as text, or by its name. */
+/** Options whose value is the program itself, as source text or a module name. */
 const TAKES_PROGRAM = words('-c -e --eval -m');
 /** As in `deno run FILE` and `dotnet exec FILE`. */
 const SUBCOMMANDS = words('run exec');
-/** How Node and Python find a file by less than its path. */
+/** The suffixes that Node and Python try when they resolve a path. */
 const ENDINGS = ['', '.js', '/index.js', '.py', '/__main__.py'];
 
 /**
- * I2: whether an interpreter was told to run the sealed file. Only the word in the program's position says so: those
- * after it are the program's own. `script`: the interpreter is itself a script of these bytes, and stands there first.
+ * Whether an interpreter's command line runs the sealed file (I2). Only the argument in the program's position counts;
+ * later ones belong to the program. `script` is set if the interpreter is itself a script, which then comes first in
+ * argv.
  */
 export function runsSealed(command: CommandLine, sealed: Sealed, script: Ticket['script']): boolean {
   const { words, cwd } = command;
@@ -43,7 +44,7 @@ export function runsSealed(command: CommandLine, sealed: Sealed, script: Ticket[
   return isScript(resolve(cwd, program), script) && runsSealed({ words: words.slice(at), cwd }, sealed, undefined);
 }
 
-/** An option's value is told from the program by being no file, where the option does not say it. */
+/** After an unknown option, an argument counts as the program only if it names a file. */
 function isProgram({ words, cwd }: CommandLine, at: number, { file, module }: Sealed): boolean {
   const [before = '', word = ''] = [words[at - 1], words[at]];
   if (at === 0 || word === '' || (word.startsWith('-') && !TAKES_PROGRAM.has(before))) return false;
@@ -53,7 +54,7 @@ function isProgram({ words, cwd }: CommandLine, at: number, { file, module }: Se
   return isSure || word === module || realFile(resolve(cwd, word)) !== null || names(word, file, cwd);
 }
 
-/** The program may have left the directory that it began in: then the end of the sealed path has to do. */
+/** The program may have changed its working directory. If the path no longer resolves, a matching suffix is enough. */
 const names = (word: string, file: string, cwd: string): boolean =>
   meets(word, file, cwd) ?? (!isAbsolute(word) && file.endsWith(`/${normalize(word)}`));
 
@@ -64,7 +65,7 @@ function meets(path: string, file: string, cwd: string): boolean | null {
   return found.length === 0 ? null : found.some((one) => one === sealed);
 }
 
-/** A place of Java's class path: the file itself, its directory, or `DIRECTORY/*`. */
+/** Whether an entry of Java's class path includes the file: the file itself, its directory, or `DIRECTORY/*`. */
 function holds(place: string, file: string, cwd: string): boolean {
   if (names(place, file, cwd)) return true;
   const directory = real(resolve(cwd, place.replace(/\/?\*$/, '')));

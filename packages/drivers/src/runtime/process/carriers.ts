@@ -11,17 +11,14 @@ type Carriers = ReadonlyMap<string, readonly Carrier[]>;
 
 /** Environments that are read at once. */
 const READERS = 32;
-/**
- * A process that is older has become what it was started as: who carries an activation was given it before its first
- * instruction, and leaves it to its children.
- */
+/** After this age a process has run its `exec`, so its activation variable is final and can be cached. */
 const SETTLED_TICKS = 1_000n;
 
 const MACHINE = { processIds, readStat, readEnvironment, ticksSinceBoot };
 
 /**
- * Finds out who carries which activation. What a process that has settled carries is remembered: a machine that runs
- * 1,000 programs is not read whole at each start. A pid that is recycled is another process.
+ * Finds which processes have which activation id in their environment. Results for older processes are cached by pid
+ * and start time, so that a start does not reread 1,000 environments.
  */
 export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Carriers> {
   const settled = new Map<number, { readonly startTime: string; readonly activation: string | null }>();
@@ -43,11 +40,11 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
     const pids = all.values();
     const read = async (): Promise<void> => {
       for (const pid of pids) {
-        // Before the environment: a pid that is recycled in between keeps the old identity.
+        // Read the start time first, so that a pid recycled in between is recorded under the old identity.
         const stat = machine.readStat(pid);
         if (stat.kind !== 'seen' || stat.value.isKernel) continue;
         const { startTime, state } = stat.value;
-        // A process that has ended carries nothing, however long its parent takes to reap it.
+        // A zombie has no environment, so drop its cached activation.
         if (state === 'Z') settled.delete(pid);
         const activation = await carriedBy(pid, startTime, nowTicks);
         if (activation === null) continue;

@@ -5,7 +5,7 @@ import { isErrno } from '../../system/errors.ts';
 /** Both ends of an activation's fifo, for the moment of the spawn. */
 export interface PipeEnds {
   readonly read: number;
-  /** Inherited by the program; the kernel closes it when the last holder dies. */
+  /** The program inherits this end. The kernel closes it when the last holder dies. */
   readonly write: number;
 }
 
@@ -26,8 +26,8 @@ export function closeEnds(ends: PipeEnds): void {
 }
 
 /**
- * Calls `onEnd` once, when nobody holds the write end any more: at once when that is so already, which is how a
- * restarted daemon learns of a death that it missed. The end of the pipe is a hint; the identity decides.
+ * Calls `onEnd` once when no process holds the write end, immediately if none does now. That is how a restarted daemon
+ * notices a death that it missed. It is only a hint; the caller checks the process identity.
  */
 export function watchPipe(fifo: string, onEnd: () => void): () => void {
   let descriptor: number;

@@ -14,26 +14,29 @@ import {
   standingIn,
 } from '../../system/linux/control-group.ts';
 
-/** The daemon's own group below the delegated one, also as `DelegateSubgroup=` of its unit. */
+/** The daemon's own group below the delegated one. It matches `DelegateSubgroup=` in the unit. */
 const SUBGROUP = 'idunn-daemon';
-/** Where the keeper of a scope stands: a group with limits below it may hold no process itself. */
+/**
+ * The group of the process that keeps a scope alive. A cgroup that enables controllers for its children cannot hold
+ * processes itself.
+ */
 const KEEPER = 'keeper';
-/** Where the router and the attendant stand in a scope. */
+/** The group of the router and the attendant within a scope. */
 const HELPERS = 'helpers';
 /** How long systemd may take to answer, in milliseconds. */
 const ANSWER_MS = 5_000;
 
 /**
- * The control group that is delegated to a fleet, with the controllers that hold limits; `null` where none is. It is a
- * scope of the fleet's own, where systemd makes one, else the group that the daemon was started in, which it leaves for
- * one below: what shares controllers out holds no process itself.
+ * The control group delegated to a fleet, with controllers for limits, or `null`. Under systemd it is the fleet's own
+ * scope. Otherwise it is the daemon's initial group; the daemon moves to a child, because a group that enables
+ * controllers cannot hold processes.
  */
 export async function delegatedGroup(fleet: string, timers: Timers): Promise<string | null> {
   const hierarchy = unifiedHierarchy();
   if (hierarchy === undefined) return null;
   const own = ownGroup(hierarchy) ?? '/';
   if (basename(own) === SUBGROUP) return dirname(own);
-  // As sd_booted(3) tells it.
+  // The same check as sd_booted(3).
   const scope = existsSync('/run/systemd/system') ? await scopeOf(fleet, hierarchy, timers).catch(() => null) : null;
   return scope ?? standBelow(hierarchy, own);
 }
@@ -49,7 +52,7 @@ export function moveToScope(delegated: string | null, pid: number): void {
   try {
     for (const { hierarchy, path } of helperGroups(delegated)) enter(hierarchy, path, pid);
   } catch {
-    // It serves as well where it is.
+    // The helper also works in its current group.
   }
 }
 
@@ -67,8 +70,8 @@ export function helperGroups(delegated: string | null): readonly { hierarchy: Hi
 }
 
 /**
- * Moves this process, and the command that waits for it, into a group of their own; `null`, and nothing moved, where
- * that cannot be or others stand there too. Never in a service of systemd, which could start no other daemon there.
+ * Moves this process and its parent into a child group. Returns `null` and moves nothing if that fails or other
+ * processes share the group. It skips a systemd service, where systemd could then not start another daemon.
  */
 function standBelow(hierarchy: Hierarchy, own: string): string | null {
   if (own === '/' || own.endsWith('.service')) return null;
@@ -85,25 +88,25 @@ function standBelow(hierarchy: Hierarchy, own: string): string | null {
   }
 }
 
-/** The scope of a fleet, made where it is not there. It stands while this daemon or a program in it does. */
+/** Finds or creates the fleet's scope. The scope exists while this daemon or any program in it runs. */
 async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Promise<string | null> {
   const unit = `idunn-${fleet}.scope`;
   const manager = process.geteuid?.() === 0 ? '--system' : '--user';
   const words = [manager, 'show', '--property=ControlGroup', '--value', unit];
   const { stdout } = await promisify(execFile)('systemctl', words, { timeout: ANSWER_MS });
   const standing = stdout.trim();
-  // At shutdown the daemon stops first, or it would restart what systemd ends; disks and network go last.
+  // At shutdown the daemon must stop first, or it would restart what systemd stops. Disks and network stop last.
   const order = [`Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
   const properties = ['Delegate=yes', `Description=Idunn, the services of ${fleet}`, ...order];
   const set = properties.map((property) => `--property=${property}`);
   const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
   const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
-  // It ends with this daemon, whose end closes its input.
+  // The keeper exits when the daemon's death closes its input.
   const keeper = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
   const withdraw = timers.after(ANSWER_MS, () => keeper.kill('SIGKILL'));
   keeper.stdin.on('error', () => undefined);
   keeper.stdin.write('\n');
-  // What comes back is told by `cat`, which runs inside.
+  // An echo proves that `cat` is running inside the scope.
   const inside = await Promise.race([
     once(keeper.stdout, 'data').then(() => true),
     once(keeper, 'close').then(() => false),

@@ -12,17 +12,17 @@ import { type Clock, isDigest } from '@idunn/kernel';
 import { type KeptDigests, REMEMBERED_FILES } from './file-digests.ts';
 
 /**
- * A file that changed so recently could change again within one tick of the kernel's clock, and its times would not
- * show it. It is read again by the next daemon.
+ * A file changed this recently could change again within one kernel clock tick without a new timestamp, so it is not
+ * cached.
  */
 const SETTLED_NS = 100_000_000n;
-/** Anything else on a line is not ours, or was cut off. */
+/** Lines that do not match are foreign or truncated, and are ignored. */
 const LINE = /^=(\d+:\d+:\d+:\d+:\d+) (\S+)$/;
 
 /**
- * Digests that outlive the daemon, of this boot only: its first line is the boot id, each other one a file's stamp and
- * digest; when it is full it is begun anew. It lies where the tickets lie and is trusted as they are. Whatever is amiss
- * with it, files are read again.
+ * A cache of file digests that survives a daemon restart, but not a reboot. The first line is the boot id; each other
+ * line is a file's stamp and digest. It starts over when full. It is as trusted as the tickets beside it, and any
+ * defect only causes files to be read again.
  */
 export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'>): KeptDigests {
   const begin = `${clock.bootId}\n`;
@@ -49,7 +49,7 @@ export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'
         appendFileSync(file, `=${stamp} ${digest}\n`);
         kept += 1;
       } catch {
-        // A full disk costs the next daemon a reading.
+        // On a full disk, the next daemon just reads the file again.
       }
     },
   };

@@ -35,7 +35,7 @@ import { removeScratch } from './writable/scratch.ts';
 
 const REPAIR_MS = 5_000;
 const KILL_MS = 5_000;
-/** A death may be seen in /proc a moment before the parent is told of it. */
+/** A death can show in /proc shortly before the parent receives the exit event. */
 const EXIT_TOLD_MS = 100;
 
 /** The workload driver for plain Linux processes that outlive the daemon. */
@@ -66,7 +66,7 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
   return { ...supervisor, ...joining, endsProvable: driver.capabilities.provesAllProcessesGone };
 }
 
-/** Tries the control groups at once, by moving this process in and out of one. Rehearsals borrow from `ports`. */
+/** Tests control groups immediately, by moving this process in and out of one. Rehearsals borrow from `ports`. */
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
@@ -83,9 +83,9 @@ export function createProcessSupervisor(
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
   const { settleState, closeState, ...users } = stateUsers(options, ticketOf, find);
-  /** How children of this daemon ended, until they are retired. */
+  /** The exits of this daemon's children, kept until each is retired. */
   const exits = new Map<string, Promise<Exit>>();
-  /** Activations that were told to end; nothing joins them any more. */
+  /** Activations that are being stopped. No new process may join them. */
   const stopping = new Set<string>();
   const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const joins = new Joins(
@@ -100,7 +100,7 @@ export function createProcessSupervisor(
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
 
   let loaded: Promise<ManagedSupervisor> | undefined;
-  /** Most fleets use no manager. */
+  /** Loaded on first use, because most fleets use no manager. */
   function managed(): Promise<ManagedSupervisor> {
     const { managers } = options;
     if (managers === undefined) throw new TypeError('this driver was made without managers');
@@ -124,7 +124,7 @@ export function createProcessSupervisor(
     const files = filesOf(activation);
     const ticket = ticketOf(activation);
     const launchedFor = ticket?.target ?? target;
-    // A lease row may name any activation. One target must never find, and then end, the process of another.
+    // A lease row may name any activation. One target must never find and kill another target's process.
     if (launchedFor !== target) return unknown(`it is a launch of ${launchedFor}`);
     const found =
       ticket?.manager === undefined
@@ -196,7 +196,7 @@ export function createProcessSupervisor(
     },
     subscribe: (listener) => deaths.subscribe(listener),
     async stop(handle, graceMs) {
-      // A retired activation has no ticket any more. Its mark says that nobody was left of it (I9).
+      // A retired activation has no ticket. Its `gone` marker proves that none of its processes remained (I9).
       const singleProcess = ticketOf(handle.activation)?.singleProcess ?? existsSync(filesOf(handle.activation).gone);
       const fifo = filesOf(handle.activation).alive;
       stopping.add(handle.activation);

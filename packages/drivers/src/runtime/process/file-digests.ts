@@ -13,23 +13,23 @@ export interface DigestedFile {
   readonly digest: Digest;
 }
 
-/** Where digests outlive the daemon. */
+/** Persistent storage for digests. */
 export interface KeptDigests {
-  /** Those that are kept already, by stamp. */
+  /** The stored digests, by stamp. */
   readonly known: Iterable<readonly [string, Digest]>;
   keep(stamp: string, digest: Digest, changedNs: bigint): void;
 }
 
 /**
- * Digests of files, remembered by device, inode, size, mtime and ctime, so that adopting 1,000 processes of one program
- * reads it once, and adopting them again not at all. A file that changes while it is read is an error.
+ * Caches file digests by device, inode, size, mtime and ctime, so that 1,000 processes of one program cost one read.
+ * Throws if a file changes while it is read.
  */
 export class FileDigests {
   readonly #known: Map<string, Promise<Digest>>;
   readonly #kept: KeptDigests | null;
   readonly #recall: (stamp: string) => Digest | undefined;
 
-  /** `recall` answers what somebody else in this process has digested. */
+  /** `recall` returns digests that other parts of this process have computed. */
   constructor(kept: KeptDigests | null = null, recall: (stamp: string) => Digest | undefined = () => undefined) {
     this.#recall = recall;
     this.#kept = kept;
@@ -45,7 +45,7 @@ export class FileDigests {
   async #read(path: string): Promise<DigestedFile> {
     const handle = await open(path, 'r');
     try {
-      // Not what was looked at before, if the path leads somewhere else by now.
+      // Stat the open handle, because the path may point to another file by now.
       const status = await handle.stat({ bigint: true });
       const stamp = stampOf(status);
       let digest = this.#known.get(stamp);
@@ -82,7 +82,7 @@ async function digestOf(handle: FileHandle, size: number): Promise<Digest> {
     const { bytesRead } = await handle.read(piece, 0, piece.length, position);
     hash.update(piece.subarray(0, bytesRead));
     position += bytesRead;
-    // A read that came short of what was asked met the end of the file.
+    // A short read means end of file.
     if (bytesRead === 0 || (position === size && bytesRead < piece.length)) return `sha256:${hash.digest('hex')}`;
   }
 }

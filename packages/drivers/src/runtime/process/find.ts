@@ -16,11 +16,11 @@ export interface Search {
   readonly files: ProcessFiles;
   readonly from: Standpoint;
   readonly unified: Hierarchy | null;
-  /** Where this activation's group would be, had one been made; `null` where no groups can be made. */
+  /** The path that this activation's control group would have; `null` without control groups. */
   readonly expectedGroup: string | null;
 }
 
-/** What was found: the process that was started, and whether anybody of its tree can be left. */
+/** The started process, and whether it or only its descendants still run. */
 export interface FoundProcess {
   readonly identity: ProcessIdentity;
   /** `ended`: the started process is gone, but its tree is not. */
@@ -28,8 +28,8 @@ export interface FoundProcess {
 }
 
 /**
- * Looks for an activation's process: by the recorded identity, by its control group, by the public activation id in the
- * environment. `absent` is a proof that nobody can be left (I10); what cannot be proven is unknown.
+ * Finds an activation's process by recorded identity, control group or environment. `absent` proves that none of its
+ * processes is left. Anything unproven is unknown (I10).
  */
 export async function findProcess(search: Search): Promise<Evidence<FoundProcess>> {
   const ticket = readTicket(search.files);
@@ -47,7 +47,7 @@ export async function findProcess(search: Search): Promise<Evidence<FoundProcess
   return byEnvironment(search, ticket, 'it had no control group, so a descendant may live');
 }
 
-/** Judges the recorded process alone, without any search. */
+/** The status of the recorded process only, without searching for descendants. */
 export function statusOf(ticket: Ticket, files: ProcessFiles, from: Standpoint): RecalledStart['status'] {
   if (ticket.bootId !== from.bootId) return 'ended';
   const recorded = readProcess(files);
@@ -56,8 +56,7 @@ export function statusOf(ticket: Ticket, files: ProcessFiles, from: Standpoint):
 }
 
 /**
- * Without a ticket nothing was ever spawned, as long as the directory itself is there to say so; what was retired and
- * seen gone is gone.
+ * If the activation's directory exists without a ticket, nothing was ever spawned. A `gone` marker also proves absence.
  */
 async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>> {
   if (isDirectory(search.files.own) || existsSync(search.files.gone)) return absent;
@@ -79,7 +78,7 @@ async function inGroup(
   const living = populated(directory);
   if (living.kind !== 'seen') return living;
   if (recorded !== null) return seen({ identity: recorded, main: 'ended' });
-  // Spawned and never recorded: the eldest process is the one that was started.
+  // The daemon died between spawning and recording. The oldest process is the one that it started.
   const identities = members(directory).flatMap((pid) => {
     const identity = identify(pid, group, search.from);
     return identity.kind === 'seen' ? [identity.value] : [];
@@ -87,7 +86,9 @@ async function inGroup(
   return eldest(identities) ?? unknown(`no process of ${group} can be identified`);
 }
 
-/** Environments find; they never prove absence, because a program may have overwritten its own. */
+/**
+ * Searching environments can find a process but cannot prove absence, because a program may overwrite its environment.
+ */
 async function byEnvironment(search: Search, ticket: Ticket | null, because: string): Promise<Evidence<FoundProcess>> {
   const found = eldest(await carriersOf(search.activation, search.from));
   if (found !== null) return found;

@@ -16,29 +16,29 @@ export interface Birth {
   readonly words: LaunchWords;
   readonly files: ProcessFiles;
   readonly stdio: readonly [StandardStream | 'ignore', StandardStream, StandardStream];
-  /** Every group that the program is to be born in. */
+  /** The control groups in which the program starts. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
   readonly wrapper: readonly string[];
-  /** Entered before anything else runs. The caller closes it. */
+  /** A mount namespace to enter first. The caller closes it. */
   readonly namespace?: Namespace | null;
   /** The fifo's write end in the child. */
   readonly aliveAt: typeof ALIVE_DESCRIPTOR | typeof ALIVE_PAST_LAUNCHER;
 }
 
-/** From util-linux; it becomes the next program unless it leads a process group. */
+/** From util-linux. It execs the next program without forking, unless it leads a process group. */
 export const SETSID = '/usr/bin/setsid';
 
-/** Where a program inherits the fifo that tells its death. */
+/** The descriptor at which a program inherits the fifo whose closing signals its death. */
 export const ALIVE_DESCRIPTOR = 3;
 /**
- * The same through a launcher. Node marks what it inherited below 16, and on up to the first number that is not open,
- * to be closed on exec; what lies beyond a gap goes through to the program.
+ * The same descriptor when a launcher is used. Node sets close-on-exec on inherited descriptors below 16 and on any
+ * that follow without a gap, so this one is placed after a gap.
  */
 export const ALIVE_PAST_LAUNCHER = 20;
 
 /**
- * Spawns the program, detached, inside its groups, with the fifo's write end and nothing else of ours.
- * The clean environment is the contract's. Nobody waits here: pid and death are known at once.
+ * Spawns the program detached, in its control groups, with only the contract's environment and the fifo's write end. It
+ * does not wait for the program.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
   const [input] = birth.stdio;
@@ -78,11 +78,11 @@ const unopened = (count: number): readonly 'ignore'[] => Array.from({ length: co
 
 const hasPid = (child: ChildProcess): child is ChildProcess & { readonly pid: number } => child.pid !== undefined;
 
-/** Looks at the exec of the wrapper: so often, in milliseconds, and so many times. */
+/** Polling for the wrapper's `exec`: the interval and the number of attempts. */
 const EXEC_LOOK_MS = 1;
 const EXEC_LOOKS = 1_000;
 
-/** Resolves when the last of the wrappers has become the program, or is gone. */
+/** Resolves when the last wrapper has exec'd the program or exited. */
 export function whenExeced(pid: number, wrappers: readonly (readonly string[])[], timers: Timers): Promise<void> {
   const programs = wrappers.flatMap(([program]) => (program === undefined ? [] : [basename(program)]));
   if (programs.length === 0) return Promise.resolve();

@@ -5,17 +5,17 @@ import type { FileDigests } from './file-digests.ts';
 import { type Argv, executedWords } from './program-file.ts';
 import type { Ticket } from './ticket.ts';
 
-/** What is seen of a process: digest of the bytes that execute, argv as it can be read there, and where it stands. */
+/** What /proc shows of a process: the executable's digest, its argv and its working directory. */
 export interface Image {
   readonly executable: Digest;
   readonly words: readonly string[];
   readonly cwd: string;
 }
 
-/** How what runs is known again: as a script, and as what a start script has turned into. */
+/** What identifies the running program if it is a script or is exec'd by a start script. */
 type Marks = Pick<Ticket, 'script' | 'becomes'>;
 
-/** The words that execute for a command, and their marks. Without `digests` nobody will observe it. */
+/** Resolves a command's interpreter and computes its marks. Omit `digests` for a process that is never verified. */
 export async function executed(
   command: LaunchWords,
   digests?: FileDigests,
@@ -27,7 +27,7 @@ export async function executed(
   return marks.ok ? ok({ words, marks: marks.value }) : marks;
 }
 
-/** What a ticket keeps of the program that will be observed: `named` is its first word, `argv` what executes. */
+/** Computes the marks for the ticket. `named` is the program as written; `argv` is what actually executes. */
 export async function marksOf(
   named: string,
   { argv, becomes, environment }: LaunchWords,
@@ -45,7 +45,7 @@ export async function marksOf(
   });
 }
 
-/** Of a script: its own digest, and that of the program that executes it. */
+/** For a script: its digest and its interpreter's. */
 async function scriptOf(named: string, argv: Argv, digests: FileDigests): Promise<Marks> {
   if (named === argv[0]) return {};
   const [file, runs] = await Promise.all([digests.of(named), digests.of(argv[0])]);
@@ -53,9 +53,9 @@ async function scriptOf(named: string, argv: Argv, digests: FileDigests): Promis
 }
 
 /**
- * What runs, in the terms of the launch contract (I2): a script is what it is run from, and an argv that its program
- * wrote over is the one that it was launched with. `becoming`: a start script that has not ended in its `exec`.
- * Everything else is told as it is.
+ * Maps the observed process to the launch contract's terms (I2): a script counts as itself and not as its interpreter,
+ * and a rewritten process title counts as the original argv. Returns `becoming` for a start script that has not reached
+ * its `exec`.
  */
 export function asLaunched(
   image: Image,
@@ -71,13 +71,13 @@ export function asLaunched(
   return { executable: image.executable === script?.runs ? script.file : image.executable, argv };
 }
 
-/** One text in memory that held more words: how a program names itself for `ps`. */
+/** Whether the program overwrote its argv with one string, as programs do to set their title in `ps`. */
 const isTitle = (words: readonly string[], argvBytes: number | undefined): boolean =>
   argvBytes !== undefined && isOneText(words) && Buffer.byteLength(words.join('\0')) + 1 >= argvBytes;
 
 const isOneText = (words: readonly string[]): boolean => words.slice(1).every((word) => word === '');
 
-/** A program that wrote over its words left more than one of them, or a text that is no word. */
+/** An overwritten argv has empty trailing arguments, or spaces in its only argument. */
 const isOwnTitle = (words: readonly string[]): boolean =>
   isOneText(words) && (words.length > 1 || /\s/.test(words[0] ?? ''));
 

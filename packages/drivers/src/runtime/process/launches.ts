@@ -3,7 +3,7 @@ import { isSegment, keptNames } from '../activations/activation-directory.ts';
 import { processFilesNamed } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
-/** The launches that are kept, by their tickets. A ticket never changes, so that of each is read once. */
+/** Lists the existing launches from their tickets. A ticket never changes, so each is read once. */
 export class Launches {
   readonly #runtime: string;
   #read: ReadonlyMap<string, Pick<Ticket, 'target' | 'activation'>> = new Map();
@@ -13,8 +13,8 @@ export class Launches {
   }
 
   /**
-   * Each ticket is taken before anything is spawned, and is the last to go when its activation is retired. A ticket
-   * that cannot be read may be anybody's (I10).
+   * The list is complete, because a ticket is written before the spawn and deleted last. An unreadable ticket could
+   * belong to any target, so it makes the result unknown (I10).
    */
   async all(): Promise<Evidence<readonly Pick<Ticket, 'target' | 'activation'>[]>> {
     const kept = new Map<string, Pick<Ticket, 'target' | 'activation'>>();

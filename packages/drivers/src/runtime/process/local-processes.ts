@@ -8,7 +8,7 @@ import { processFiles } from './process-files.ts';
 import type { ProcessHost } from './start.ts';
 import { readProcess, readTicket } from './ticket.ts';
 
-/** What the router and the channel ask about the processes of an activation. */
+/** Queries about an activation's processes, for the router and the channel. */
 export function localProcesses(
   { roots, timers }: ProcessDriverOptions,
   { from, hierarchies }: ProcessHost,
@@ -33,10 +33,10 @@ export function localProcesses(
     async endOthers({ activation, identity }) {
       const carriers = await carriersOf(activation, from);
       const files = processFiles(roots.runtime, activation);
-      // A manager gives each further process a group beside that of the main one.
+      // Under a manager, each joined process has its own control group beside the main one.
       const names = identity.manager === undefined ? [] : await joinedNames(files);
       const joined = names.map((name) => readProcess(joinedFiles(files, name)));
-      // One that is just starting cannot be told from a stranger yet.
+      // A joined process that is just starting cannot be told from a stray one yet, so kill nothing.
       if (joined.includes(null)) return { ended: [], left: [] };
       const trees = [identity, ...joined].flatMap((one) =>
         one === null || one === 'damaged' ? [] : [insideTree(one, unified)],

@@ -10,7 +10,7 @@ import { asLaunched } from './launched.ts';
 import type { ProcessFiles } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
-/** What `env`, `nice` and their like stay at most on the way from a start script to its program, in milliseconds. */
+/** How long a wrapper such as `env` or `nice` may run between a start script and its program. */
 const PASSING_MS = 100;
 
 interface ObservationContext {
@@ -20,7 +20,7 @@ interface ObservationContext {
   readonly timers: Timers;
 }
 
-/** What runs under a handle (I2); `absent` when exactly this process is gone. */
+/** Observes what a handle's process executes (I2); `absent` if that process is gone. */
 export async function observeProcess(
   handle: ProcessHandle,
   release: Digest,
@@ -35,7 +35,7 @@ export async function observeProcess(
   if (ticket.becomes === undefined || observed.kind !== 'seen') return observed;
   const { argv, gate } = observed.value;
   if (argv === ticket.argv || gate !== undefined) return observed;
-  // Another program that stays is told; one that a start script passes through is not.
+  // Check again, so that a short-lived wrapper is not reported as the wrong program.
   await new Promise<void>((resolve) => void context.timers.after(PASSING_MS, resolve));
   const again = await look(handle, ticket, context);
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
@@ -44,8 +44,8 @@ export async function observeProcess(
 }
 
 /**
- * Identity first and last, in between the bytes that execute, argv and the packaged entry, or those of the launcher
- * that stands at its gate.
+ * Reads the executable, argv and entry file of the program or its waiting launcher. Checks the process identity before
+ * and after.
  */
 async function look(
   { identity }: ProcessHandle,
@@ -58,7 +58,7 @@ async function look(
     if (before.kind !== 'seen') return before;
     const { standing, words } = before.value;
     if (standing === 'program' && ticket.image !== undefined) {
-      // An image's entrypoint may become any program of it. The manager tells if the container is another.
+      // An image's entrypoint may exec any program in the image. The manager reports a replaced container.
       const alive = vital(identity, from);
       return alive.kind === 'seen'
         ? seen({ identity, entry: null, executable: ticket.image, argv: ticket.argv })
@@ -82,7 +82,7 @@ async function look(
             ticket,
           );
     if (runs === 'becoming') return unknown('its start script has not ended in exec yet');
-    // A launcher and its program may share one executable: whose it was is told by an argv that stayed.
+    // The launcher and the program may share one executable. An unchanged argv proves which one was read.
     const after = await gateStateOf(identity.pid, ticket, files);
     if (after.kind !== 'seen') return after;
     if (digestJson(after.value.words) !== digestJson(words))
@@ -90,7 +90,7 @@ async function look(
     const alive = vital(identity, from);
     return alive.kind === 'seen' ? seen({ identity, entry, ...runs }) : alive;
   } catch (error) {
-    // What cannot be read of a dead process is no fault.
+    // A read error is expected if the process has died.
     return vital(identity, from).kind === 'absent' ? absent : unknown(messageOf(error));
   }
 }

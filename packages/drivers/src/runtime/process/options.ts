@@ -5,35 +5,37 @@ import type { WorkloadDriverOptions } from '../activations/options.ts';
 import type { Managers } from '../supervisor/manager.ts';
 import type { FindSandbox } from './rehearsal/sandbox.ts';
 
-/** What the process driver is made of. Paths are absolute and belong to this machine. */
+/** The options of the process driver. Paths are absolute and local. */
 export interface ProcessDriverOptions extends WorkloadDriverOptions {
   /** Needed to rehearse attended programs. */
   readonly rehearsal?: {
-    /** Where rehearsals keep their logs and copies: a place of its own with room for them. */
+    /** A dedicated directory for the logs and state copies of rehearsals. */
     readonly directory: string;
-    /** Another place for the copies, which the users of workloads can reach: the copier runs as one of them. */
+    /**
+     * An alternative directory for the copies that workload users can reach, because the copier runs as one of them.
+     */
     readonly copies?: string;
-    /** The program that runs another and probes it, by argv; the path of its orders is added. */
+    /** The command that runs and probes a program. The path of its orders is appended. */
     readonly rehearser: readonly [string, ...string[]];
-    /** What keeps a program to its copy; by default bubblewrap, where it is in one of the usual places. */
+    /** Finds the sandbox that confines a program to its copy. By default, bubblewrap in a standard location. */
     readonly sandbox?: FindSandbox;
   };
   /** Needed for plans that name a process manager. */
   readonly managers?: Managers;
   /** What makes the state read-only for `idunn exec`; by default `bwrap` in one of the usual places. */
   readonly bubblewrap?: Bubblewrap;
-  /** Who holds a state, where programs have users of their own; without it their states are never opened to them. */
+  /** Reads who holds the lease. Without it, programs with their own users never get access to their state. */
   readonly lease?: Pick<LeasePort, 'read'>;
-  /** Digests that planning has made already, so that an interpreter is read once. */
+  /** Digests that planning has already computed, so that an interpreter is read once. */
   readonly digests?: Pick<DigestMemo, 'recall'>;
   /** Look for a control group hierarchy (the default), or do without. */
   readonly controlGroups?: 'when-available' | 'never';
-  /** What its control groups are named after; by default the fleet. */
+  /** The name for its control groups; by default the fleet's. */
   readonly groupName?: string;
   /** The control group that is delegated to the fleet (`delegatedGroup`), as a path of the unified hierarchy. */
   readonly delegated?: string | null;
-  /** How often the deaths of watched processes are looked for beside the events, in milliseconds. */
+  /** The polling interval that catches deaths for which no event arrived. */
   readonly repairMs?: number;
-  /** How long a program that SIGKILL was sent to may take to be seen gone, in milliseconds. */
+  /** How long to wait for a process to disappear after SIGKILL. */
   readonly killMs?: number;
 }

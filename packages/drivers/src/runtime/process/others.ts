@@ -5,18 +5,18 @@ import { type Hierarchy, members } from '../../system/linux/control-group.ts';
 import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
 import { processIds, readStat } from '../../system/linux/proc.ts';
 
-/** What came of processes that should not be. */
+/** The result of killing stray processes. */
 export interface OthersEnded {
   /** Seen gone after our signal. */
   readonly ended: readonly ProcessIdentity[];
-  /** Still there, or not to be judged. */
+  /** Still running, or of unknown status. */
   readonly left: readonly ProcessIdentity[];
 }
 
 /** Between two looks at processes that were killed. */
 const LOOK_MS = 2;
 
-/** Kills exactly these processes and answers what was then seen of each; looked at for at least `killMs`. */
+/** Kills exactly these processes, waits up to `killMs`, and reports which are gone. */
 export async function endAll(
   identities: readonly ProcessIdentity[],
   { from, timers, killMs }: { readonly from: Standpoint; readonly timers: Timers; readonly killMs: number },
@@ -40,7 +40,7 @@ export function insideTree(identity: ProcessIdentity, unified: Hierarchy | null)
   return (pid) => inside.has(pid);
 }
 
-/** Who lives below a process; nobody once it is gone. */
+/** The descendants of a process; none once it has exited. */
 export function descendants(identity: ProcessIdentity, from: Standpoint): readonly ProcessIdentity[] {
   const { pid: ancestor } = identity;
   const below = processIds().filter((pid) => pid !== ancestor && descendsFrom(pid, ancestor));

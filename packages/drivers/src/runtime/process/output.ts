@@ -13,24 +13,22 @@ import type { ProcessFiles } from './process-files.ts';
 import { notStartable } from './program-file.ts';
 
 /**
- * A program writes into a fifo, and a relay appends that to its log. Were the log itself its output, opening
- * `/dev/stderr` would open that file again: another user may not, and `> /dev/stderr` would empty it.
- *
- * The relay needs no daemon, and ends when the last writer has gone. `cat` ends on a full disk, and the program must
- * not meet a closed pipe then: hence the loop, the one thing that needs a shell. Its text is fixed. It ignores the
- * signals of a shutdown, to keep the program's last lines.
+ * A program writes to a fifo, and a relay appends that to the log. With the log as its output, opening `/dev/stderr`
+ * would reopen the log: another user may not, and `> /dev/stderr` would truncate it. The relay needs no daemon and
+ * exits after the last writer. `cat` exits on a full disk, and the program must not get a broken pipe then, so this
+ * fixed shell text restarts it. The relay ignores shutdown signals, to keep the program's last lines.
  */
 const RELAY = 'until cat || [ $? = 127 ]; do :; done';
 const SHELL = '/bin/sh';
 const DEAF = 'trap "" HUP INT TERM';
 /** Opening a fifo waits for its first writer. */
 const AWAIT_WRITER = 'exec < "$1"';
-/** Before the relay. With SIGPIPE ignored, `tee` goes on feeding the relay where the journal is away. */
+/** A pipeline stage before the relay. With SIGPIPE ignored, `tee` keeps feeding the relay if the journal is down. */
 const ALSO_TO_JOURNAL = 'trap "" PIPE; { tee /dev/fd/3 | systemd-cat --identifier="$2" --level-prefix=false; } 3>&1 |';
 
-/** Between two looks at a relay that is about to end, in milliseconds. */
+/** The polling interval for a relay that is about to exit. */
 const LOOK_MS = 2;
-/** How long a relay is waited for, in milliseconds. A child that has escaped its program may keep it for ever. */
+/** The longest wait for a relay. A child that escaped its program could keep it open for ever. */
 const RELAY_MS = 1_000;
 
 type Files = Pick<ProcessFiles, 'output'>;
@@ -47,7 +45,7 @@ interface Opened extends Disposable {
 
 export async function openOutput(files: Files, log: string, options: RelayOptions): Promise<Output> {
   await makeOutput(files);
-  // While both ends are open here, no other open waits.
+  // Holding both ends open keeps the opens below from blocking.
   using both = opened(files.output, constants.O_RDWR);
   using input = opened(`/proc/self/fd/${both.descriptor}`, constants.O_RDONLY);
   const isRelayed = startRelay([`${DEAF}; ${RELAY}`, 'idunn-log'], input, log, options);
@@ -86,7 +84,7 @@ export async function offerOutputFor(
   return writesToFifo ? offerOutput(files, log, options, copiesToJournal && target) : ok(null);
 }
 
-/** Call once the process has ended. Resolves when all that it wrote is in its log, and removes the fifo. */
+/** Call after the process has exited. Resolves when all its output is in the log, and removes the fifo. */
 export async function closeOutput({ output }: Files, timers: Timers): Promise<void> {
   for (let waitedMs = 0; waitedMs < RELAY_MS; waitedMs += LOOK_MS) {
     if (!hasReader(output)) return unlinkIfThere(output);
@@ -97,11 +95,12 @@ export async function closeOutput({ output }: Files, timers: Timers): Promise<vo
 async function makeOutput({ output }: Files): Promise<void> {
   await unlinkIfThere(output);
   await makeFifo(output);
-  // Its directory is private, so only who has it open can open it again. That may be any user that a program becomes.
+  // Safe, because the directory is private: only a process that holds the fifo can reopen it, under whatever user it
+  // switches to.
   chmodSync(output, 0o666);
 }
 
-/** The relay stands outside the program's control group: no limit counts it, and no stop cuts it short. */
+/** The relay runs outside the program's control group, so limits do not count it and a stop does not kill it. */
 function startRelay(words: readonly string[], input: Opened, log: string, { delegated }: RelayOptions): boolean {
   using file = opened(log, 'a');
   const relay = bornInside(helperGroups(delegated ?? null), () =>
@@ -116,7 +115,7 @@ function startRelay(words: readonly string[], input: Opened, log: string, { dele
   return relay.pid !== undefined;
 }
 
-/** The look is also the first writer of a relay whose container never began, and so ends it. */
+/** Opening the fifo also releases a relay whose container never started, which then exits. */
 function hasReader(fifo: string): boolean {
   try {
     closeSync(openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK));

@@ -4,21 +4,21 @@ import { type ActivationFiles, directoryName, filesNamed } from '../activations/
 
 /** The files of an activation, with those that the process supervisor adds. */
 export interface ProcessFiles extends ActivationFiles {
-  /** A fifo whose write end the program inherits: its end of file tells the death. */
+  /** A fifo whose write end the program inherits. End of file signals its death. */
   readonly alive: string;
-  /** A fifo that takes its standard output and error. */
+  /** A fifo for the program's standard output and error. */
   readonly output: string;
-  /** Created exclusively before the one start. */
+  /** Created exclusively before the start, so that an activation starts only once. */
   readonly ticket: string;
   /** Identity of the started process. */
   readonly process: string;
-  /** What a launcher is told. */
+  /** The launcher's instructions. */
   readonly orders: string;
-  /** Made by the launcher, which listens there for its grant. */
+  /** The socket on which the launcher waits for its grant. */
   readonly gate: string;
-  /** Made by the launcher before it becomes the program. */
+  /** The launcher creates this file before it execs the program. */
   readonly opened: string;
-  /** Says of an activation that was retired that nobody was left of it. */
+  /** Marks that no process of a retired activation remained. */
   readonly gone: string;
 }
 
@@ -41,12 +41,12 @@ export function processFilesNamed(runtime: string, name: string): ProcessFiles {
   };
 }
 
-/** Marks that are kept: each matters from its retirement until the records have gone on, which takes moments. */
+/** The limit on `gone` markers. Each is needed only briefly, until the records move past its retirement. */
 const MARKS_LIMIT = 1_000;
 
 /**
- * Says that nobody was left of an activation, before its ticket goes that could show it: who dies before it has
- * recorded the next step must not find an unknown that nothing ends (I6, I9).
+ * Marks that no process of an activation remains, before its ticket is deleted. Otherwise a daemon that crashes before
+ * the next record would find a status that stays unknown for ever (I6, I9).
  */
 export async function markGone(files: ProcessFiles): Promise<void> {
   const directory = dirname(files.gone);

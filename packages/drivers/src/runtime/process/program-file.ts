@@ -7,24 +7,23 @@ import { isExecutable } from '../../system/sandbox/find.ts';
 export type Argv = readonly [string, ...string[]];
 
 const ELF = Buffer.from('\x7fELF', 'latin1');
-/** So much of a file the kernel looks at, the line of a script's interpreter included. */
+/** How much of a file the kernel reads for its `#!` line. */
 const HEAD_BYTES = 256;
-/** A script may name a script; the kernel goes so deep. */
+/** The kernel's limit on scripts whose interpreter is a script. */
 const DEPTH = 5;
 /** Where `execvp` looks without a PATH. */
 const DEFAULT_PATH = '/bin:/usr/bin';
 
 /**
- * The words that execute when a command line is started: a script is run by the program of its first line, and `env`
- * finds that on `path`. Anything that is neither a program nor such a script is refused, because `execvp` would hand it
- * to a shell.
+ * Resolves `#!` lines and `env` to the command that actually executes. Refuses a file that is neither a binary nor such
+ * a script, because `execvp` would pass it to a shell.
  */
 export function executedWords(argv: Argv, path: string = DEFAULT_PATH): Outcome<Argv> {
   const words = expand(argv, path, DEPTH);
   return typeof words === 'string' ? notStartable(argv[0], words) : ok(words);
 }
 
-/** Answers a text where the file cannot be executed: why. */
+/** Returns the reason as a string if the file cannot be executed. */
 function expand([file, ...args]: Argv, path: string, depth: number): Argv | string {
   let head: Buffer;
   try {
@@ -47,7 +46,7 @@ function expand([file, ...args]: Argv, path: string, depth: number): Argv | stri
   return typeof words === 'string' ? `its first line names ${program}: ${words}` : words;
 }
 
-/** The words of `#!/usr/bin/env …`, the program by its path; none where there is no such program. */
+/** Resolves `#!/usr/bin/env …` to the program's path and arguments; empty if the program is not found. */
 function foundByEnv(option: string, path: string): readonly string[] {
   const [name = '', ...words] = option.startsWith('-S') ? option.slice(2).trim().split(/\s+/) : [option];
   const places = name.includes('/') ? [name] : path.split(':').map((directory) => join(directory, name));

@@ -24,7 +24,7 @@ import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts'
 import { NSENTER } from './writable/namespace.ts';
 import { namespaceFor } from './writable/view.ts';
 
-/** What this machine offers, found once. */
+/** What this machine supports, detected once. */
 export interface ProcessHost {
   readonly from: Standpoint;
   readonly hierarchies: readonly Hierarchy[];
@@ -33,7 +33,7 @@ export interface ProcessHost {
   readonly prlimit: string | null;
 }
 
-/** What the process driver shares with others that start programs. */
+/** What the process driver shares with other code that starts programs. */
 export interface ProcessContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
@@ -44,15 +44,15 @@ export interface StartContext {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly files: ProcessFiles;
-  /** Absent where nobody will observe what runs. */
+  /** Omitted for a process that is never verified. */
   readonly digests?: FileDigests;
-  /** Puts another program in front of the launch contract's own. */
+  /** Wraps the program's command in another program. */
   readonly dress?: (words: LaunchWords) => Promise<LaunchWords>;
-  /** The child of this daemon ended; its identity decides what that means. */
+  /** Called when the daemon's child exits. It is only a hint; the caller checks the process identity. */
   readonly onExit: (code: number | null, signal: string | null) => void;
 }
 
-/** Starts the program of an activation once, ever: an earlier start is found and returned (I1, I6). */
+/** Starts an activation's program at most once. A repeat finds and returns the earlier process (I1, I6). */
 export async function startProgram(request: StartRequest, context: StartContext): Promise<Outcome<ProcessHandle>> {
   const { activation } = request.activation;
   const { files, machine } = context;
@@ -62,7 +62,7 @@ export async function startProgram(request: StartRequest, context: StartContext)
   return earlierStart(request, earlier, files) ?? startFirst(request, context, expectedGroup);
 }
 
-/** What a repeated start answers; `null` if it is the first. */
+/** The result of a repeated start; `null` if this is the first. */
 export function earlierStart(
   request: StartRequest,
   earlier: Evidence<FoundProcess>,
@@ -137,7 +137,7 @@ async function startFirst(
   const { timers } = options;
   await Promise.all([
     recordProcess(files, identity.value),
-    // A launcher that ends on the way to its gate is as dead as any other: its death is what is told.
+    // If the launcher dies before it reaches the gate, that is reported as an ordinary death.
     launcher === null
       ? whenExeced(child.value.pid, [namespace === null ? [] : [NSENTER], wrapper, become], timers)
       : whenGateStateKnown(handle, { files, from: machine.from, timers }),
@@ -205,10 +205,13 @@ export function ticketFor(
   };
 }
 
-/** Two users take turns; what waits at a gate runs when the one before it is gone. */
+/**
+ * Whether no other activation uses this user concurrently: two users alternate, or a gated start waits for its
+ * predecessor's exit.
+ */
 const isAlone = ({ launch, start }: StartRequest): boolean => launch.identity?.users.length === 2 || start === 'gated';
 
-/** The user that the mint chose is whose the activation's directory is. */
+/** The user that the mint chose, read from the owner of the activation's directory. */
 export async function runsAs({ launch, state }: StartRequest, files: ProcessFiles): Promise<RunsAs | null> {
   const { identity } = launch;
   if (identity === undefined) return null;

@@ -7,13 +7,16 @@ import { runsAs } from './start.ts';
 import type { Ticket } from './ticket.ts';
 
 interface StateUsers extends Pick<SeparateUsers, 'openState' | 'runsAs'> {
-  /** Nobody may write a state before its grant, not even the operator's own files in it (I1). */
+  /**
+   * Sets the state's permissions so that no program can write before its grant, even to files that the operator put
+   * there (I1).
+   */
   readonly settleState: (request: StartRequest) => Promise<Outcome<'settled'>>;
-  /** A state that cannot be closed now is closed before the next start. */
+  /** Revokes access to the state. If that fails, it happens before the next start. */
   readonly closeState: (activation: string) => Promise<void>;
 }
 
-/** Opens and closes states to the users that the tickets name. */
+/** Grants and revokes access to states for the users that the tickets name. */
 export function stateUsers(
   { lease, roots }: ProcessDriverOptions,
   ticketOf: (activation: string) => Ticket | null,

@@ -13,13 +13,13 @@ export interface StopContext {
   readonly timers: Timers;
   readonly unified: Hierarchy | null;
   readonly fifo: string;
-  /** The binding's word, kept in the ticket. */
+  /** The binding's promise that the program never forks, as stored in the ticket. */
   readonly singleProcess: boolean;
-  /** How long what SIGKILL was sent to may take to be seen gone. */
+  /** How long to wait for processes to disappear after SIGKILL. */
   readonly killMs: number;
 }
 
-/** Ends a tree and answers what was then seen; every wait ends with the evidence (F25). */
+/** Stops a process tree and reports what was observed afterwards. Each wait ends as soon as the tree is gone (F25). */
 export function stopTree(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
   const { identity } = handle;
   if (identity.bootId !== context.from.bootId) {
@@ -52,9 +52,7 @@ export async function stopGroup(
     : { kind: 'unknown', because: `processes ${members(directory).join(', ')} outlive SIGKILL` };
 }
 
-/**
- * A pid that was recycled between the listing and its identity is not of the group any more, and is left alone.
- */
+/** Sends SIGTERM to the group's members. It lists them twice, to skip a pid that was recycled in between. */
 function askMembers(directory: string, from: Standpoint): void {
   const identities = members(directory).map((pid) => identify(pid, null, from));
   const still = new Set(members(directory));
@@ -63,7 +61,7 @@ function askMembers(directory: string, from: Standpoint): void {
   }
 }
 
-/** Without a control group: whoever can be found of the tree is asked, then killed. */
+/** Without a control group: sends SIGTERM and then SIGKILL to every process of the tree that can be found. */
 async function stopAlone(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
   const asked = await end(handle, 'SIGTERM', graceMs, context);
   const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', context.killMs, context, asked.processes) : asked;
@@ -72,7 +70,7 @@ async function stopAlone(handle: ProcessHandle, graceMs: number, context: StopCo
     const pids = killed.processes.map(({ pid }) => pid).join(', ');
     return { kind: 'unknown', because: `processes ${pids} outlive SIGKILL` };
   }
-  // Who was not found is no proof that none is left.
+  // Finding no descendant does not prove that none is left.
   return context.singleProcess
     ? { kind: 'gone', proof: 'single-process', forced: asked.kind === 'left' }
     : { kind: 'parent-gone' };
@@ -84,8 +82,8 @@ type Ended =
   | { readonly kind: 'unknown'; readonly because: string };
 
 /**
- * Signals everybody of the tree once, those too who are found when the others have gone, until nobody is left or the
- * time is over. A program that never forks is not kept from its signal by a search for others.
+ * Signals each process of the tree once, including those found later, until none is left or time runs out. A program
+ * that never forks is signalled without a prior search.
  */
 async function end(
   { activation, identity }: ProcessHandle,
@@ -124,7 +122,7 @@ async function end(
   }
 }
 
-/** Between two looks at a process whose pipe has ended, and at one whose pipe may not tell. */
+/** Polling intervals: after the death fifo has closed, and while it is still open. */
 const SOON_MS = 2;
 const SLOW_MS = 100;
 

@@ -10,7 +10,9 @@ import { searchFor, strayWarning, treeOf } from './rehearsal/outside-stores.ts';
 /** A deployment waits for the search, within `deadlines.route_ms`. */
 const SEARCH_MS = 1_000;
 
-/** Looks at a running program without state as a rehearsal would. What cannot be read fails no deployment. */
+/**
+ * Searches a running stateless program for databases, as a rehearsal would. A read error never fails the deployment.
+ */
 export async function warningsAbout(
   { activation, identity: { pid, controlGroup } }: ProcessHandle,
   { release, launch }: Pick<LaunchRequest, 'release' | 'launch'>,
@@ -21,7 +23,7 @@ export async function warningsAbout(
   const cancel = timers.after(SEARCH_MS, () => late.abort());
   try {
     const tree = treeOf(launch, (artifact) => artifactFile(release, artifact, ''));
-    // Through /proc an absolute link on the way would lead out of the program's mounts.
+    // Resolve links first: under /proc/PID/root, an absolute link would lead out of the program's mounts.
     const view = { launch, state: null, tree: tree && (await realpath(tree)) };
     const { uid } = await stat(`/proc/${pid}`);
     const { mtimeMs: sinceMs } = await stat(processFiles(roots.runtime, activation).ticket);

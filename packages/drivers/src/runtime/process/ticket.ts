@@ -7,14 +7,14 @@ import type { ProcessFiles } from './process-files.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));
 
-/** The state that the program may write under its grant; kept where its user is not the daemon's own. */
+/** The state that the program may write once granted. Stored only if it runs as a user other than the daemon's. */
 const stateSchema = z.custom<StateContract>(
   (value) => typeof value === 'object' && value !== null && 'stores' in value,
 );
 
 /**
- * Created exclusively before the one start of an activation: who has created it may spawn, and nobody else ever (I1).
- * It keeps what a later daemon needs to find, observe and stop the process.
+ * Created exclusively before an activation starts: only its creator may spawn the program (I1). It holds what a later
+ * daemon needs to find, observe and stop the process.
  */
 const ticketSchema = z.strictObject({
   schema: z.literal('idunn.process-ticket/v1'),
@@ -25,7 +25,7 @@ const ticketSchema = z.strictObject({
   pidNamespace: z.string(),
   /** Path in the unified hierarchy. */
   controlGroup: z.string().nullable(),
-  /** Who starts it in the daemon's place. Its group is then known only from the recorded process. */
+  /** The manager that starts the process. The control group is then known only from the process record. */
   manager: z.exactOptional(
     z.custom<ManagerContract>((value) => typeof value === 'object' && value !== null && 'driver' in value),
   ),
@@ -33,27 +33,27 @@ const ticketSchema = z.strictObject({
   /** It serves on a Unix socket. */
   socket: z.exactOptional(z.literal(true)),
   argv: digest,
-  /** So long is the memory of argv, the end of each word included. */
+  /** The size of argv in memory, including the terminating zeros. */
   argvBytes: z.exactOptional(z.int()),
   entry: z.string().nullable(),
-  /** Of an image: its digest, or that of its archive. */
+  /** For an image: its digest or its archive's. */
   image: z.exactOptional(digest),
-  /** Of a script: its own digest, and that of the program that executes it. */
+  /** For a script: its digest and its interpreter's. */
   script: z.exactOptional(z.strictObject({ file: digest, runs: digest })),
   /**
-   * Of a start script that ends in `exec`: the program that executes then, and the file that its words name; `null`
-   * where the file is that program.
+   * For a start script that ends in `exec`: the digest of the program that it runs, and the file that this program must
+   * be given (`null` if it is that file).
    */
   becomes: z.exactOptional(
     z.strictObject({ runs: digest, file: z.string().nullable(), module: z.exactOptional(z.string()) }),
   ),
-  /** Whom it runs as, where that is not the daemon's own user. */
+  /** The user that it runs as, if not the daemon's. */
   runs: z.exactOptional(z.strictObject({ uid: z.int(), gid: z.int(), stateGid: z.int().nullable() })),
   state: z.exactOptional(stateSchema),
   /** No other activation of its target runs as this user at the same time. */
   alone: z.exactOptional(z.boolean()),
   log: z.strictObject({ bytes: z.int(), files: z.int() }),
-  /** Of a gated start: its launcher, and digest of the argv of what holds the limits on the way to the program. */
+  /** For a gated start: the launcher, and the argv digest of the wrapper that sets limits before the program runs. */
   gate: z.exactOptional(
     z.strictObject({ launcher: z.strictObject({ argv: digest, entry: z.string() }), passing: digest.nullable() }),
   ),
@@ -71,7 +71,7 @@ export const readTicket = ({ ticket }: Pick<ProcessFiles, 'ticket'>): Ticket | n
 export const recordProcess = (files: ProcessFiles, identity: ProcessIdentity): Promise<void> =>
   placePrivate(files.process, `${JSON.stringify(identity)}\n`);
 
-/** The identity that the start recorded; `null` when it died before it could. */
+/** The identity recorded at the start; `null` if the daemon died before writing it. */
 export const readProcess = (files: ProcessFiles): ProcessIdentity | null | 'damaged' =>
   readRecord(files.process, processIdentitySchema);
 

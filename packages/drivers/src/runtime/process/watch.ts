@@ -5,13 +5,12 @@ import { type Hierarchy, onEvents } from '../../system/linux/control-group.ts';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import { watchPipe } from './death-pipe.ts';
 
-/** A process whose pipe ended is looked at again after these waits; it may still be on its way out. */
+/** The delays for rechecking a process whose pipe has closed, because it may still be exiting. */
 const AFTER_END_MS = [1, 2, 4, 8, 16, 32, 64] as const;
 
 /**
- * A sweep asks the kernel whether each pid is there, which costs next to nothing, and looks at those whose pipe has
- * ended, which no event will tell of, and at one in so many of the others: their pids are recycled, or left as zombies,
- * beside a child that holds the pipe.
+ * A sweep cheaply checks that each pid exists. It fully checks processes whose pipe has closed, and one in this many of
+ * the others. That catches a recycled or zombie pid whose child still holds the pipe.
  */
 const LOOKED_AT = 12;
 
@@ -21,14 +20,13 @@ interface Watched {
   readonly handle: ProcessHandle;
   close: () => void;
   cancelLook: () => void;
-  /** Its pipe has ended, and it was seen to live on. */
+  /** The pipe has closed but the process still runs, so no event will report its death. */
   isUntold: boolean;
 }
 
 /**
- * Tells the death of watched processes, once each: by the end of the inherited pipe, which a restarted daemon opens
- * anew, always confirmed by the identity. A slow sweep repairs what no event told (a program that closed the pipe, or
- * that left it to a child).
+ * Reports each watched process's death once. The signal is the closing of an inherited pipe, which a restarted daemon
+ * reopens, confirmed by the process identity. A slow sweep covers programs that close the pipe or leave it to a child.
  */
 export class DeathWatch {
   readonly #from: Standpoint;
@@ -66,7 +64,7 @@ export class DeathWatch {
     this.#sweepLater();
   }
 
-  /** Looks now: an event said that the process may have ended. */
+  /** Checks now, because an event suggests that the process has exited. */
   look(activation: string): void {
     const watched = this.#watched.get(activation);
     if (watched !== undefined) this.#tellIfGone(watched);
@@ -91,7 +89,7 @@ export class DeathWatch {
     if (waitMs !== undefined) watched.cancelLook = this.#timers.after(waitMs, () => this.#afterEnd(watched, look + 1));
   }
 
-  /** True when there is nothing more to watch. Unknown is not gone (I10): the sweep asks again. */
+  /** Returns true when there is nothing more to watch. An unknown status is not a death (I10), so the sweep retries. */
   #tellIfGone(watched: Watched): boolean {
     const { activation, target, identity } = watched.handle;
     if (this.#watched.get(activation) !== watched) return true;
@@ -118,7 +116,7 @@ export class DeathWatch {
   }
 }
 
-/** Whether any process has the pid; only its absence says something of ours, and the look that follows confirms it. */
+/** Whether any process has this pid. Only absence is informative, and the caller confirms it. */
 function isThere(pid: number): boolean {
   try {
     return process.kill(pid, 0);

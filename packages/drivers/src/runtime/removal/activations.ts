@@ -4,8 +4,8 @@ import { isDirectory } from '../../system/files.ts';
 import { activationFiles } from '../activations/activation-directory.ts';
 
 /**
- * Removes what is left of a target's ended activations. A retirement leaves the files that a program made in its own
- * directory; these go too. Throws if one of the activations still lives.
+ * Removes the directories of a target's exited activations, including files that the program created there. Throws if
+ * one still runs.
  */
 export async function removeActivations(
   workload: Pick<WorkloadPort, 'retire'>,

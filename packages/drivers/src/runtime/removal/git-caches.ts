@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Each user that has read repositories has object caches of its own. */
+/** The target's Git caches, for every user that has read repositories. */
 export async function gitCachesOf(root: string, target: string): Promise<readonly string[]> {
   const readers = (await readdir(root).catch(() => [])).filter((name) => /^reader-\d+$/.test(name));
   return ['.', ...readers].flatMap((reader) =>

@@ -12,7 +12,7 @@ export function removeFleetGroups(fleet: string, delegated: string | null): void
   }
 }
 
-/** Fleets with one id have one group. It stays while a process of another runs in it, or if another user made it. */
+/** Removes a group unless it has processes or belongs to another user. Two fleets with the same id share one group. */
 export function removeUnshared(directory: string): void {
   try {
     if (members(directory).length === 0) removeGroup(directory);

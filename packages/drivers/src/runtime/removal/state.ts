@@ -12,8 +12,8 @@ export const stateEntries = ({ stores }: StateContract): readonly string[] =>
   stores.flatMap(({ kind, path }) => (kind === 'sqlite' ? [...SIDE_FILES.map((end) => path + end), path] : path));
 
 /**
- * Deletes the declared stores, then Idunn's own files beside them. The root is the operator's: it stays, with
- * whatever else is in it. A link is deleted and never followed, so nothing outside the root is touched.
+ * Deletes the declared stores and Idunn's own files beside them. The root and any other content stay. Links are deleted
+ * but never followed, so nothing outside the root is touched.
  */
 export async function deleteState(state: StateContract): Promise<void> {
   const root = await resolved(state.root);

@@ -7,19 +7,21 @@ export interface WindowSize {
   readonly rows: number;
 }
 
-/** An operator's command, to be run as the program of a living activation is. */
+/** An operator's command, to run in the same environment as a running activation's program. */
 export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
   /** Its id: one path segment. */
   readonly run: string;
   /** Empty for a shell. */
   readonly command: readonly string[];
-  /** It joins the activation's tree and may write; otherwise the state is read-only. */
+  /** If true, the command joins the activation and may write. Otherwise the state is read-only. */
   readonly withLease: boolean;
   /** `type` is the value of `TERM`. */
   readonly terminal: (WindowSize & { readonly type: string }) | null;
 }
 
-/** Why Idunn ended a command: its activation lost the lease, was stopped or died, or nobody listens any more. */
+/**
+ * Why Idunn stopped a command: its activation lost the lease, was stopped or died, or the caller or daemon went away.
+ */
 export type ExecCause =
   | 'fenced'
   | 'service-stopped'
@@ -29,29 +31,29 @@ export type ExecCause =
   | 'connection-lost';
 
 export interface ExecEnd {
-  /** As a shell reports it: 128 and the number of a signal. `null` if nobody was told. */
+  /** A signal is reported as 128 plus its number, as a shell does. `null` if the exit is unknown. */
   readonly exitCode: number | null;
   readonly cause: ExecCause | null;
 }
 
 /** The daemon's ends of a command's standard streams. */
 export interface ExecStreams {
-  /** False where one was asked for and this runtime cannot make it. */
+  /** False also if a terminal was requested but this Node cannot create one. */
   readonly hasTerminal: boolean;
   readonly stdout: Readable;
   /** `null` on a terminal, which has one output. */
   readonly stderr: Readable | null;
-  /** Resolves when the bytes are taken; false if the command takes no more. */
+  /** Resolves when the bytes are written; false if the command has closed its input. */
   write(bytes: Buffer): Promise<boolean>;
   endInput(): void;
   resize(size: WindowSize): void;
 }
 
 export interface RunningExec extends ExecStreams {
-  /** To the command's process group, as a terminal would. */
+  /** Signals the command's process group, as a terminal would. */
   signal(name: NodeJS.Signals): void;
   end(cause: ExecCause): void;
-  /** Resolves as soon as Idunn begins to end it; never if it exits by itself. */
+  /** Resolves when Idunn begins to stop the command; never if it exits by itself. */
   readonly ending: Promise<ExecCause>;
   /** Resolves once the command and whatever it started are gone. */
   readonly ended: Promise<ExecEnd>;
@@ -59,8 +61,8 @@ export interface RunningExec extends ExecStreams {
 
 /** Needed for `idunn exec`. */
 export interface Executing {
-  /** The command ends with its activation, and with this daemon. */
+  /** Starts a command. It is killed when its activation or this daemon ends. */
   startExec(request: ExecOrders): Promise<Outcome<RunningExec>>;
-  /** Ends what is left of a command of an earlier daemon. Throws if something outlives that. */
+  /** Kills what remains of a command that an earlier daemon started. Throws if a process survives. */
   clearExec(run: string, activation: string): Promise<void>;
 }

@@ -7,15 +7,15 @@ import type { StartRequest } from './start-request.ts';
 /** A descriptor of the daemon, a pipe (see `JoinedProcess.pipes`), or nothing. */
 export type StandardStream = number | 'pipe' | 'ignore';
 
-/** A further process for a living activation. It runs `launch`: the plan's own, or that with another program. */
+/** A request to add a process to a running activation. `launch` is the plan's, possibly with another program. */
 export interface JoinRequest extends Omit<LaunchRequest, 'requestId' | 'start'> {
-  /** One path segment. While a process of this name runs, a join answers that one and starts nothing. */
+  /** One path segment. While a process of this name runs, a join returns it and starts nothing. */
   readonly name: string;
   /** Runs in place of the program of `launch`. The first word is an absolute path. */
   readonly argv?: readonly [string, ...string[]];
   /** Added to the environment of `launch`. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Input, output and errors. Absent: no input, and the rest goes to the log of `name`. */
+  /** Standard input, output and error. By default there is no input, and output goes to the log of `name`. */
   readonly stdio?: readonly [StandardStream, StandardStream, StandardStream];
 }
 
@@ -29,7 +29,7 @@ export interface Attached {
 
 export type JoinStart = StartRequest & Pick<JoinRequest, 'name' | 'stdio'> & { readonly attached?: Attached };
 
-/** The streams that were asked for as `pipe`. Output waits until it is read, also after the exit. */
+/** The streams requested as `pipe`. Output is buffered until read, even after the exit. */
 export interface Pipes {
   readonly stdin: Writable | null;
   readonly stdout: Readable | null;
@@ -39,35 +39,40 @@ export interface Pipes {
 export interface JoinedProcess {
   readonly name: string;
   readonly pid: number;
-  /** `null` where it was found running. */
+  /** `null` if the process was already running. */
   readonly pipes: Pipes | null;
   /**
-   * Resolves once it has exited and whatever it left behind was killed. `null`: another daemon started it, so nobody
-   * was told how it ended. It stays pending if the driver is closed first.
+   * Resolves after it has exited and its leftover children were killed. The exit is `null` if another daemon started
+   * it. Stays pending if the driver closes first.
    */
   readonly ended: Promise<Exit | null>;
   runningMs(): number;
-  /** Once it has ended: whether `cutOff`, a fence or the end of its activation ended it, even if it exited with 0. */
+  /**
+   * After the exit: whether `cutOff`, a fence or the end of its activation interrupted it, even if it exited with 0.
+   */
   wasCutOff(): boolean;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;
   /** Ends it and its descendants, and no other process of the activation. */
   stop(graceMs: number): Promise<StopAnswer>;
-  /** As `stop`, for a process whose work is still wanted. */
+  /** Like `stop`, but marks the work as interrupted. */
   cutOff(graceMs: number): Promise<StopAnswer>;
 }
 
 /** Needed to run more than one program in an activation. */
 export interface Joining {
   /**
-   * Starts a process inside the activation's tree, with its user and limits. Refused as `join-closed` unless the main
-   * process runs, nobody is stopping it, and the lease row names it (I1).
+   * Starts a process in the activation's tree, with its user and limits. Refuses with `join-closed` unless the main
+   * process runs, is not being stopped, and holds the lease (I1).
    */
   startJoined(request: JoinStart): Promise<Outcome<JoinedProcess>>;
-  /** The joined processes that run, also those that an earlier daemon started. Throws if one cannot be judged (I10). */
+  /**
+   * Lists the running joined processes, including those of an earlier daemon. Throws if one's status is unknown (I10).
+   */
   joined(activation: string): Promise<readonly JoinedProcess[]>;
   /**
-   * Sees every joined process gone, then runs `act`; nothing joins in between. Without that proof `act` does not run.
+   * Stops all joined processes and then runs `act`, blocking new joins meanwhile. `act` runs only if all are proven
+   * gone.
    */
   withoutJoined<T>(activation: string, graceMs: number, act: () => Promise<T>): Promise<Evidence<T>>;
 }

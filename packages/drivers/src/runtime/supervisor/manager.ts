@@ -7,27 +7,27 @@ import type { Attached } from './joining.ts';
 import type { StartRequest } from './start-request.ts';
 
 /**
- * A program of this machine that starts and holds processes in the daemon's place, such as systemd. What it starts is
- * still a Linux process in a control group. So tickets, gates, observation and the proof of an end stay with the
- * process supervisor, which takes no manager's word for any of them.
+ * A local service, such as systemd, that starts and keeps processes for the daemon. They are still Linux processes in
+ * control groups. So the process supervisor keeps tickets, gates, observation and proof of exit, and never relies on a
+ * manager's report for those.
  */
 export interface ProcessManager<Contract extends ManagerContract = ManagerContract> {
   /**
-   * Starts it under a name that follows from the fleet and `name`, with the manager's own restarts off. The supervisor
-   * calls it after the ticket is taken, and for one name again only after `remove`. It holds `request.launch.limits`
-   * and brings the output to `request.log`. It answers once the process runs `words`, or a wrapper whose argv ends
-   * with them. By then, or after that wrapper, the process has a group of its own in the unified hierarchy.
+   * Starts a process under a name derived from the fleet and `name`, with the manager's own restarts off. Called after
+   * the ticket is written, and again for the same name only after `remove`. The manager enforces
+   * `request.launch.limits` and sends output to `request.log`. Returns once the process runs `words`, or a wrapper
+   * whose argv ends with them. After any wrapper, the process must have its own cgroup v2 group.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
   /** Of a manager that confines its processes: runs one to its end, or until the abort. The caller removes the name. */
   run?(start: ManagedStart<Contract>, signal: AbortSignal): Promise<Outcome<Exit>>;
-  /** `absent` only if the manager answers that it holds nothing under the name, and will start nothing. */
+  /** `absent` only if the manager confirms that it has nothing under the name and will start nothing. */
   find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
-  /** Ends whatever is left under the name, a pending start too, and makes the manager forget it. Safe to repeat. */
+  /** Stops whatever is left under the name, including a pending start, and removes the name. Safe to repeat. */
   remove(name: string, contract: Contract): Promise<Outcome<'removed'>>;
-  /** Tells a name whose main process may have ended. It is a hint: the supervisor looks for itself. */
+  /** Reports a name whose main process may have exited. It is only a hint; the supervisor checks. */
   subscribe(listener: (name: string) => void): void;
-  /** Of a manager that allocates users: the target's two. They keep their numbers until they are released. */
+  /** For a manager that allocates users: reserves the target's two. Their ids stay fixed until released. */
   reserveUsers?(target: string): Promise<Outcome<WorkloadIdentity>>;
   releaseUsers?(target: string): Promise<Outcome<'released'>>;
   /** Its processes write into their fifo `output`, which the supervisor relays to the log. */
@@ -36,15 +36,18 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   readonly copiesToJournal?: true;
   /** It gives each process its own mounts and session. So it can make the state read-only, and attach a terminal. */
   readonly isolates?: true;
-  /** Of a manager whose output reaches the logs late: resolves when all so far is there, and with `last` for good. */
+  /**
+   * For a manager whose output reaches the logs late: resolves when the output so far is there. `last` also ends the
+   * copying.
+   */
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
   close(): void;
-  /** Only of a manager that runs images. */
+  /** Set only by a manager that runs images. */
   readonly images?: ImagePrograms;
 }
 
-/** Every image is entered through the launcher, on Idunn's own Node, which the manager mounts into it. */
+/** Every image starts through the launcher, using Idunn's own Node, which the manager mounts into the container. */
 export interface ImagePrograms {
   /** Paths in the container: the argv of that Node, the fifo of the output, and the three attached streams. */
   readonly inside: {
@@ -52,19 +55,19 @@ export interface ImagePrograms {
     readonly log: string;
     readonly streams: Attached['streams'];
   };
-  /** The image's own words and environment under those of the request, and the digest of what they were read from. */
+  /** The image's command and environment, overridden by the request's, and the image's digest. */
   program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;
 }
 
 /** The managers of a machine. */
 export interface Managers {
-  /** Keeps the names that they were given, over a reboot too. */
+  /** Stores the names given to managers, across reboots. */
   readonly directory: string;
   open(driver: ManagerContract['driver']): Promise<Outcome<ProcessManager>>;
 }
 
 export interface ManagedStart<Contract extends ManagerContract> {
-  /** The activation's id; for a further process of an activation, that id, a dot and the process's name. */
+  /** The activation's id; for a joined process, `ID.NAME`. */
   readonly name: string;
   readonly contract: Contract;
   readonly request: StartRequest;
@@ -72,7 +75,7 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly words: LaunchWords;
   /** `null`: the binding names no user. */
   readonly runs: RunsAs | null;
-  /** All that the process needs of this machine's files, at the same paths: release, activation, sockets and state. */
+  /** The host paths that the process needs, mounted at the same locations: release, activation, sockets and state. */
   readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
   /** The mounts that show the launch's scratch paths and stores in its artifact; absent where it has none. */
   readonly binds?: readonly Bind[];
@@ -92,7 +95,7 @@ export interface Isolation {
   readonly hidden: readonly string[];
 }
 
-/** A bind mount. Its source is a path of the machine, whatever other mounts cover. */
+/** A bind mount. Its source is a host path, unaffected by the other mounts. */
 export interface Bind {
   readonly source: string;
   readonly destination: string;
@@ -100,7 +103,7 @@ export interface Bind {
 }
 
 export interface ManagedProcess {
-  /** Of the main process, as the daemon sees it. */
+  /** The main process's pid in the daemon's namespace. */
   readonly pid: number;
   /** The manager's id of this one run: an invocation, a container, an allocation. */
   readonly run: string;

@@ -9,14 +9,17 @@ import type { StartRequest } from './start-request.ts';
 
 export type { StartRequest };
 
-/** What a supervisor remembers of a start, over a restart of the daemon too. */
+/** A supervisor's record of a start. It survives a daemon restart. */
 export interface RecalledStart {
-  /** Of the main process. */
+  /** The status of the main process. */
   readonly status: 'running' | 'ended' | 'unknown';
   readonly logLimits: LogLimits;
 }
 
-/** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
+/**
+ * The interface that each workload driver implements; see docs/drivers.md. The picked methods are passed to the engine
+ * unchanged.
+ */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
     Pick<WorkloadPort<Handle>, 'disagreement' | 'launched' | 'isParentGone' | 'strayDatabases'>,
@@ -25,53 +28,53 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   /** Runs while the activation is created, to do what would otherwise delay the start. */
   prepare?(activation: string): Promise<void>;
   /**
-   * Starts the program once, ever (I1). A repeat answers the same handle, or `activation-spent` after the end.
-   * A launch that fails is refused as `program-not-startable`. Never called after `forget`.
+   * Starts the program at most once (I1). A repeat returns the same handle, or `activation-spent` after the exit. A
+   * failed launch is refused as `program-not-startable`. Never called after `forget`.
    */
   start(request: StartRequest): Promise<Outcome<Handle>>;
-  /** Where output reaches the logs late: resolves when all so far is there. After `last` no more comes. */
+  /** For output that reaches the logs late: resolves when the output so far is there. `last` also ends the copying. */
   collectLogs?(activation: string, last: boolean): Promise<void>;
-  /** Answers from local records, without waiting; `null` where no start is recorded. */
+  /** Reads local records synchronously; `null` if no start is recorded. */
   recall(activation: string): RecalledStart | null;
-  /** Deletes the record of a start. `found` is what `find` just answered, and must go on answering. */
+  /** Deletes the record of a start. `found` is the latest result of `find`, which must not change afterwards. */
   forget(activation: string, found: 'absent' | 'unknown'): Promise<void>;
-  /** Ends watching. The programs run on. */
+  /** Stops watching. The programs keep running. */
   close(): void;
 }
 
 /** Needed where `canGate` is declared. */
 export interface GatedStarts<Handle> extends Pick<WorkloadPort, 'rehearse'> {
   /**
-   * Lets the launcher of a gated start become its program: exactly this process, and only while the lease row names its
-   * activation at this epoch. Answers once the program runs; safe to repeat.
+   * Lets exactly this launcher exec its program, if the lease row names its activation at this epoch. Returns once the
+   * program runs. Safe to repeat.
    */
   openGate(handle: Handle, grant: { readonly epoch: number }): Promise<Outcome<'open'>>;
-  /** Ends the rehearsals that a crashed daemon left. Answers, in words, what cannot be ended. */
+  /** Cleans up the rehearsals that a crashed daemon left. Returns the reasons for any that remain. */
   endRehearsals(): Promise<readonly string[]>;
 }
 
 /** Needed for plans that name a process manager. */
 export interface ManagedStarts {
-  /** Makes the managers forget what no activation owns any more, of one target or of all. */
+  /** Removes from the managers whatever no activation owns any more, for one target or all. */
   clearManagers(target: string | null): Promise<Outcome<'removed'>>;
 }
 
 /** Needed for bindings that give a program a user of its own. */
 export interface SeparateUsers {
   /**
-   * Opens its state to the user of an activation that the lease row names, and to nobody else; called before the grant
-   * is delivered, safe to repeat. Nothing happens where the daemon's own user runs the program.
+   * Gives an activation's user sole access to the state, if the lease row names it. Called before the grant is
+   * delivered; safe to repeat. Does nothing if the program runs as the daemon's user.
    */
   openState(activation: string): Promise<Outcome<'open'>>;
-  /** Whom an activation runs as; `null`: the daemon's own user. */
+  /** The user that an activation runs as; `null` for the daemon's own. */
   runsAs(activation: string): Promise<Separation | null>;
-  /** The two users of a launch whose manager allocates them. They keep their numbers until they are released. */
+  /** Reserves the two users of a launch whose manager allocates them. Their ids stay fixed until released. */
   reserveUsers(target: string, launch: LaunchContract): Promise<Outcome<WorkloadIdentity>>;
-  /** Throws if they stay. */
+  /** Throws if the users cannot be released. */
   releaseUsers(target: string, launch: LaunchContract): Promise<void>;
 }
 
-/** The user of an activation, and whether another one of its target may run as the same at the same time. */
+/** An activation's user, and whether another activation of its target may use it concurrently. */
 export interface Separation {
   readonly uid: number;
   readonly separation: 'user-per-target' | 'user-per-workload';
@@ -81,6 +84,8 @@ export interface Separation {
 export interface LocalProcesses<Handle extends DriverHandle> {
   /** The process that an activation's listener has to belong to. */
   processOf(activation: string): Promise<MemberProcess>;
-  /** Ends processes that carry the activation's id but stand outside its tree: an activation is one launch (I1). */
+  /**
+   * Kills processes that have the activation's id but are outside its tree, because an activation is one launch (I1).
+   */
   endOthers(handle: Handle): Promise<Readonly<Record<'ended' | 'left', readonly Handle['identity'][]>>>;
 }

@@ -4,7 +4,7 @@ import dbus from '@homebridge/dbus-native';
 import type { Timers } from '@idunn/kernel';
 
 export const SYSTEM_BUS = '/run/dbus/system_bus_socket';
-/** What D-Bus's own clients wait for an answer, in milliseconds. */
+/** The default timeout of D-Bus clients. */
 const CALL_MS = 25_000;
 const SIGNAL = 4;
 
@@ -18,7 +18,7 @@ const DAEMON = {
   path: '/org/freedesktop/DBus',
   interface: 'org.freedesktop.DBus',
 };
-/** Only the owner of systemd's name is heard, and of its units only the services. */
+/** Subscribes only to signals from systemd, and only for service units. */
 const MATCHES = [
   `type='signal',sender='${MANAGER.destination}',member='JobRemoved'`,
   `type='signal',sender='${MANAGER.destination}',member='PropertiesChanged',arg0='org.freedesktop.systemd1.Service'`,
@@ -57,7 +57,7 @@ export class BusError extends Error {
     this.code = code;
   }
 
-  /** Whether systemd itself said no. The bus answers in its place while it is away. */
+  /** Whether the error came from systemd. While systemd is down, the bus itself replies with an error. */
   get isRefusal(): boolean {
     return !/\.(?:NoReply|ServiceUnknown|NameHasNoOwner|Timeout|TimedOut|Disconnected|Spawn\..*)$/.test(this.code);
   }
@@ -69,7 +69,7 @@ type Send = (message: BusMessage) => Promise<unknown>;
 export class Bus {
   readonly #socket: string;
   readonly #timers: Timers;
-  /** Gets the object path of a service that changed; `null`: any may have. */
+  /** Called with the object path of a changed service, or with `null` if any may have changed. */
   readonly #onChange: (path: string | null) => void;
   readonly #onJob = new Set<(job: string | null, result: string) => void>();
   #link: { readonly ready: Promise<Send>; end(): void } | null = null;
@@ -84,7 +84,7 @@ export class Bus {
     return this.#send({ ...MANAGER, member, signature, body });
   }
 
-  /** Calls a method that queues a job, and answers the job's result, such as `done`. */
+  /** Calls a method that queues a job, and returns the job's result, such as `done`. */
   async job(member: string, signature: string, ...body: readonly unknown[]): Promise<string> {
     // The job may end before its path is known here.
     const results = new Map<string | null, string>();

@@ -13,15 +13,15 @@ const CONTROLLED = [
 ] as const;
 
 /**
- * What the kernel contradicts of a unit that was just started; `null` if nothing, or if its process has ended.
- * systemd goes on silently without a controller, and a drop-in for all services can change the user (I4).
+ * Checks a newly started unit against /proc; `null` if it matches or its process has exited. systemd silently ignores a
+ * missing controller, and a global drop-in can change the user (I4).
  */
 export function faultOfProcess(pid: number, unit: string, runs: RunsAs, limits: ResourceLimits): Refusal | null {
   try {
     const groups = readFileSync(`/proc/${pid}/cgroup`, 'utf8');
     const unheld = unheldLimit(groups, unit, limits);
     const namespaces = [pid, 1].map((one) => readFileSync(`/proc/${one}/mountinfo`, 'utf8').split(' ', 1)[0]);
-    // Last, so that whatever the end of the process has emptied above counts for nothing.
+    // Read the status last: if the process exited meanwhile, the reads above are invalid and are ignored.
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');
     if (!/^VmSize:/m.test(status)) return null;
     if (unheld !== null) {
@@ -35,7 +35,7 @@ export function faultOfProcess(pid: number, unit: string, runs: RunsAs, limits: 
   }
 }
 
-/** Judges the text of `/proc/PID/status`. Pure. */
+/** Checks the user and groups in the text of `/proc/PID/status`. Pure. */
 export function wrongUser(status: string, { uid, gid, stateGid }: RunsAs): string | null {
   const numbers = (field: string): number[] =>
     (new RegExp(`^${field}:(.*)$`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number);

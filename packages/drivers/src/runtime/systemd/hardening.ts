@@ -22,7 +22,7 @@ const PROPERTIES: Readonly<Record<Protection, readonly UnitProperty[]>> = {
   'private-devices': [on('PrivateDevices')],
   'system-call-filter': [
     ['SystemCallFilter', ['(bas)', [true, ['@system-service']]]],
-    // Runtimes try calls that they can do without; the default, SIGSYS, would end them.
+    // Runtimes probe optional system calls, and the default action, SIGSYS, would kill them.
     ['SystemCallErrorNumber', ['i', EPERM]],
     ['SystemCallArchitectures', ['as', ['native']]],
     on('LockPersonality'),

@@ -7,18 +7,18 @@ import { DRAFT, readOwnIfThere } from '../../system/files.ts';
 
 const JOURNALCTL = 'journalctl';
 const ENVIRONMENT = { PATH: '/usr/bin:/bin:/run/current-system/sw/bin' } as const;
-/** After a follower's unasked end, in milliseconds. */
+/** The delay before restarting a `journalctl --follow` that exited unexpectedly. */
 const AGAIN_MS = 1_000;
-/** For journald to write what it has received, and for reading that, in milliseconds. */
+/** The timeout for flushing the journal, and for reading it. */
 const CATCH_UP_MS = 10_000;
 
-/** Which unit's output goes to which log, and the last entry that is in it. */
+/** A unit, its log, and the last journal entry copied there. */
 const bookmarkSchema = z.object({ unit: z.string(), log: z.string(), cursor: z.string().nullable() });
 type Bookmark = z.infer<typeof bookmarkSchema>;
 
 const entrySchema = z.object({
   __CURSOR: z.string(),
-  /** Bytes where it is no text. */
+  /** A byte array if the message is not text. */
   MESSAGE: z.union([z.string(), z.array(z.number())]).catch(''),
   _LINE_BREAK: z.string().optional(),
 });
@@ -40,15 +40,13 @@ interface Reader {
 }
 
 /**
- * Copies the output of units from the journal to their logs, which are rotated and redacted like all others. A copy is
- * named by the file of its bookmark, so that the next daemon goes on where this one died.
- *
- * Only units that an older Idunn started have a bookmark. They outlive its upgrade, and write to the journal alone.
+ * Copies the output of units from the journal to their logs. A bookmark file identifies each copy, so the next daemon
+ * resumes it. Only units started by an older Idunn need this: they survive the upgrade and write only to the journal.
  */
 export class JournalCopier {
   readonly #timers: Timers;
   readonly #turns = new Turns();
-  /** The copies that are to be followed, and who does so now. */
+  /** The bookmarks being followed, each with its current reader. */
   readonly #followed = new Map<string, Reader | null>();
 
   constructor(timers: Timers) {
@@ -66,7 +64,7 @@ export class JournalCopier {
     return this.#inPause(file);
   }
 
-  /** Copies the rest, and follows no more. */
+  /** Copies the remaining output and stops following. */
   async end(file: string): Promise<void> {
     const follower = this.#followed.get(file) ?? null;
     if (this.#followed.delete(file)) await this.#inPause(file, follower);
@@ -107,7 +105,9 @@ export class JournalCopier {
   }
 }
 
-/** `null` without a bookmark: the activation is retired, and nothing may follow the redaction of its log. */
+/**
+ * Returns `null` without a bookmark: the activation is retired, and nothing may be appended after its log was redacted.
+ */
 function copy(file: string, follows: boolean): Reader | null {
   const bookmark = readBookmark(file);
   if (bookmark === null) return null;
@@ -115,7 +115,7 @@ function copy(file: string, follows: boolean): Reader | null {
   const words = ['--output=json', '--all', '--output-fields=MESSAGE,_LINE_BREAK', '--quiet', '--no-tail'];
   if (cursor !== null) words.push(`--after-cursor=${cursor}`);
   if (follows) words.push('--follow');
-  // journald sets a field with an underscore itself, so nobody else can write into this log.
+  // Only journald can set a field that starts with an underscore, so no other process can write into this log.
   const reader = run([...words, `_SYSTEMD_UNIT=${unit}`], follows ? 0 : CATCH_UP_MS);
   let held = '';
   const { stdout } = reader.child;
@@ -128,7 +128,7 @@ function copy(file: string, follows: boolean): Reader | null {
       appendFileSync(log, output.bytes, { mode: 0o600 });
       writeBookmark(file, { ...bookmark, cursor: output.cursor });
     } catch {
-      // Such as a full disk. The journal has the lines, and the next reader begins at the bookmark.
+      // For example a full disk. The journal keeps the lines, and the next reader resumes at the bookmark.
       stdout.destroy();
     }
   });

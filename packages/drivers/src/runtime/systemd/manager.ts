@@ -23,7 +23,7 @@ export interface SystemdOptions {
 }
 
 const BOOKMARK = '.journal';
-/** systemd's own exit codes begin here: the process ended before it became the program. */
+/** Exit codes from here on are systemd's own, and mean that setup failed before the program ran. */
 const FIRST_SETUP_CODE = 200;
 const SIGKILL = 9;
 /** Between two looks at the unit of a migration, in milliseconds. */
@@ -72,7 +72,8 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     await placePrivate(environmentFile, environmentText(asked.words.environment));
     known.set(unitPath(unit), name);
     const result = await startUnit(unit, properties);
-    // Without the file no second start of the unit gets as far as the program. A reload resets the start limit.
+    // Deleting this file makes any second start of the unit fail. The start limit is not enough, because a reload
+    // resets it.
     await unlinkIfThere(environmentFile);
     const facts = await read(unit);
     const code = exitOf(facts)?.code ?? 0;
@@ -98,7 +99,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
   }
 
   async function removeUnit(unit: string): Promise<void> {
-    // Each call is refused if the one before has left nothing.
+    // systemd refuses a call if the previous one already removed the unit, so ignore refusals.
     await bus.call('KillUnit', 'ssi', unit, 'all', SIGKILL).catch(unlessRefused);
     await bus.job('StopUnit', 'ss', unit, 'replace').catch(unlessRefused);
     await bus.call('ResetFailedUnit', 's', unit).catch(unlessRefused);
@@ -108,7 +109,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
 
   async function reserveUsers(target: string): Promise<Outcome<WorkloadIdentity>> {
     const { users, unit } = dynamicNames(fleet, target);
-    // A holder that is there already may still be starting, for a daemon that died.
+    // An existing holder unit may still be starting, if a daemon died while creating it.
     const isThere = (await read(unit)).LoadState !== 'not-found';
     await (isThere ? bus.job('StartUnit', 'ss', unit, 'fail') : startUnit(unit, holderProperties(target, users)));
     const lookUp = async (name: string) => ({
@@ -132,7 +133,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
         const writtenAtMs = statSync(facts.FragmentPath, { throwIfNoEntry: false })?.mtimeMs ?? null;
         const state = stateOf(facts, { environmentFile: environmentOf(name), writtenAtMs });
         if (state === null) return absent;
-        // What a daemon that died in the start has left undone.
+        // Finish the steps that a daemon skipped by dying during the start.
         if (!known.has(unitPath(unit)) && state.kind !== 'starting') {
           known.set(unitPath(unit), name);
           await unlinkIfThere(environmentOf(name));
@@ -177,7 +178,7 @@ function unlessRefused(error: unknown): null {
   throw error;
 }
 
-/** Makes a refusal of what the bus throws. */
+/** Converts errors from the bus into refusals. */
 async function answer<T>(asked: Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await asked;

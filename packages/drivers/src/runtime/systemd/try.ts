@@ -4,7 +4,7 @@ import { messageOf } from '../../system/errors.ts';
 import type { DriverTrial } from '../../system/trial.ts';
 import { Bus, SYSTEM_BUS } from './bus.ts';
 
-/** The first with `LoadCredential` and `ProtectProc`. */
+/** The first version with `LoadCredential` and `ProtectProc`. */
 const LEAST_VERSION = 247;
 
 /** Whether this process could run workloads as units. It starts nothing. */

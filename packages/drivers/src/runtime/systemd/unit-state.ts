@@ -4,7 +4,7 @@ import type { Exit } from '@idunn/authority';
 import { z } from 'zod';
 import type { ManagedState } from '../supervisor/manager.ts';
 
-/** What is read of a service on the bus. */
+/** The properties of a service that Idunn reads. */
 export const unitSchema = z.object({
   Id: z.string(),
   LoadState: z.string(),
@@ -24,7 +24,7 @@ export const unitSchema = z.object({
 });
 export type UnitFacts = Readonly<z.infer<typeof unitSchema>>;
 
-/** What tells Idunn's own unit from another of its name. */
+/** What distinguishes Idunn's unit from another of the same name. */
 export interface UnitOrigin {
   readonly environmentFile: string;
   /** When the unit's file was last written; `null` if it is gone. */
@@ -33,7 +33,7 @@ export interface UnitOrigin {
 
 const CLD_EXITED = 1;
 
-/** `null`: systemd holds nothing under the name. Pure. */
+/** Returns `null` if systemd has no unit of that name. Pure. */
 export function stateOf(unit: UnitFacts, origin: UnitOrigin): ManagedState | null {
   const { ActiveState: active, MainPID: pid } = unit;
   const isQueued = active === 'inactive' && unit.Job[0] !== 0;
@@ -45,7 +45,8 @@ export function stateOf(unit: UnitFacts, origin: UnitOrigin): ManagedState | nul
 
 function changeOf(unit: UnitFacts, { environmentFile, writtenAtMs }: UnitOrigin): string | null {
   if (!unit.Transient || unit.EnvironmentFiles[0]?.[0] !== environmentFile) return `Idunn did not define ${unit.Id}`;
-  // Those in `service.d` are the machine's policy for all its services. `systemctl set-property` writes a drop-in too.
+  // Drop-ins in `service.d` are machine-wide policy and are allowed. Others count as changes, including those of
+  // `systemctl set-property`.
   const dropIns = unit.DropInPaths.filter((path) => basename(dirname(path)) !== 'service.d');
   if (dropIns.length > 0) return `${unit.Id} is changed by ${dropIns.join(', ')}`;
   const isEdited = writtenAtMs === null || writtenAtMs * 1_000 > unit.ExecMainStartTimestamp;

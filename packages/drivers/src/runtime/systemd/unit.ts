@@ -8,7 +8,7 @@ import { hardening, isCovered } from './hardening.ts';
 export interface UnitContext {
   readonly unit: string;
   readonly files: Pick<ActivationFiles, 'secrets' | 'keptSecrets'>;
-  /** Every user can read a unit's properties, and only root this file. */
+  /** Holds the environment, because every user can read a unit's properties but only root can read this file. */
   readonly environmentFile: string;
   /** The fifo that takes its output. The journal's socket could not be opened as `/dev/stdout`. */
   readonly output: string;
@@ -47,15 +47,15 @@ export function unitProperties(start: Start, context: UnitContext): readonly Uni
     ['WorkingDirectory', ['s', words.cwd]],
     ['EnvironmentFiles', ['a(sb)', [[context.environmentFile, false]]]],
     ['UnsetEnvironment', ['as', ADDED.filter((variable) => !(variable in words.environment))]],
-    // I1: an activation starts once, whoever asks.
+    // An activation starts only once, even if someone asks systemd for a restart (I1).
     ['Restart', ['s', 'no']],
     ['StartLimitBurst', ['u', 1]],
     ['StartLimitIntervalUSec', ['t', INFINITY]],
-    // A unit that ended well would be forgotten, and its exit with it.
+    // Otherwise systemd would forget a unit that exited successfully, and its exit code.
     ['RemainAfterExit', ['b', true]],
     ['OOMPolicy', ['s', 'continue']],
     ['IgnoreSIGPIPE', ['b', false]],
-    // Order only: at shutdown the daemon stops first, and so takes no workload's end for a crash.
+    // Ordering only: at shutdown the daemon stops first, so it does not mistake a stopped workload for a crash.
     ['Before', ['as', context.daemonUnit === null ? [] : [context.daemonUnit]]],
     ...streams(start, context),
     ...user(start),
@@ -110,7 +110,7 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
     [...binds, ...mounts]
       .filter((mount) => mount.writable === writable)
       .map((mount) => bind(mount.source, mount.destination));
-  // The program finds its credentials where it finds its secrets under every driver.
+  // Mount the credentials at the path where every driver puts secrets.
   const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
   const users = isolation === undefined ? [] : [[USER_DATABASE, USER_DATABASE, true, MS_REC]];
   const hasOwnDevices = !relaxed.includes('private-devices');
@@ -126,7 +126,7 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
     ['InaccessiblePaths', 'as', hidden.filter((path) => !emptied.includes(path)).map((path) => `-${path}`)],
     ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],
   ];
-  // An empty list resets a property, and the two of mounts are one to systemd.
+  // Omit empty lists: one resets the property, and systemd keeps both mount lists in a single one.
   return lists.filter(([, , list]) => list.length > 0).map(([name, signature, list]) => [name, [signature, list]]);
 }
 
@@ -141,7 +141,7 @@ function bounds({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits
   return Object.entries(values).flatMap(([name, value]) => (value === null ? [] : [[name, ['t', value]] as const]));
 }
 
-/** Does nothing and stays active, so that systemd keeps two dynamic numbers: those of its user and its group. */
+/** A unit that only stays active, so that systemd keeps two dynamic ids allocated: its user's and its group's. */
 export const holderProperties = (target: string, [first, second]: readonly [string, string]): UnitProperty[] => [
   ['Description', ['s', `The dynamic users of ${target} (Idunn)`]],
   ['Type', ['s', 'oneshot']],

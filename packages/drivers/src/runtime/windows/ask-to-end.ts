@@ -2,9 +2,8 @@ import { spawn } from 'node:child_process';
 import { koffiPath } from '@idunn/kernel/ownership';
 
 /**
- * Sends Ctrl+C to every process of a program's console, or without a console `WM_CLOSE` to the program's windows. A
- * process can be attached to one console only, so a short one of its own does this. It first holds the program and
- * compares its creation time (F12).
+ * Sends Ctrl+C to a program's console, or `WM_CLOSE` to its windows if it has none. A helper process does this, because
+ * a process can attach to only one console. The helper first opens the program and checks its creation time (F12).
  */
 const SCRIPT = `
 const [path, pid, startTime] = process.argv.slice(1).map((word, index) => (index === 1 ? Number(word) : word));
@@ -26,11 +25,11 @@ for (let window = 0; (window = user('intptr FindWindowExW(intptr, intptr, str16,
   if (other.readUInt32LE() === pid) user('int PostMessageW(intptr, uint32, uintptr, intptr)', window, 0x10, 0, 0);
 }`;
 
-/** Asks a program to end, as far as Windows has a way. Answers how to give the asking up. */
+/** Asks a program to exit. Returns a function that cancels the request. */
 export function askToEnd(pid: number, startTime: string): () => void {
   const words = ['-e', SCRIPT, koffiPath() ?? '', String(pid), startTime];
   const asker = spawn(process.execPath, words, { windowsHide: true, stdio: 'ignore', env: {} });
-  // What was not asked is ended with its job after the grace.
+  // If the helper fails, the program is killed with its job after the grace period.
   asker.on('error', () => undefined).unref();
   return () => void asker.kill();
 }

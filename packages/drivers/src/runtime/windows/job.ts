@@ -19,8 +19,8 @@ const ERROR_ALREADY_EXISTS = 183;
 const KILLED = 137;
 
 /**
- * Makes the job of an activation; `null` if it exists. No process can leave it. Windows ends them all when its last
- * handle closes, which is also when its name vanishes: so a job that cannot be found has no process (I1, I10).
+ * Creates an activation's job object; `null` if it exists. No process can leave it. When its last handle closes,
+ * Windows kills its processes and removes its name, so a job that cannot be found has no processes (I1, I10).
  */
 export function createJob(activation: string, limits: Pick<ResourceLimits, 'memoryBytes' | 'processes'>) {
   const { GetLastError, CloseHandle } = kernel32();
@@ -62,8 +62,8 @@ export const endJob = (activation: string): void =>
   void withHandle(openJob(activation), (job) => seen(calls().TerminateJobObject(job, KILLED)));
 
 /**
- * Whether this process stands in a job that lets no child out, and ends them all when its holder ends. Ask before the
- * first spawn: with it Node enters a job of its own, and Windows tells only of the innermost.
+ * Whether this process is in a job that forbids breakaway and kills all members on close. Call it before the first
+ * spawn: Node then enters its own job, and Windows reports only the innermost.
  */
 export function isTrappedInJob(): boolean {
   const flags = query(0, LIMITS)?.readUInt32LE(LIMITS.flags) ?? 0;

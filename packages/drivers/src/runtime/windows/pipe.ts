@@ -10,13 +10,13 @@ const node = windowsCalls(process.execPath, { uv_open_osfhandle: 'int (intptr)' 
 const [READ_AND_WRITE, OPEN_EXISTING] = [0xc000_0000, 3];
 /** `FILE_FLAG_OVERLAPPED`, and `SECURITY_SQOS_PRESENT` at the anonymous level: no server can act as the agent. */
 const FLAGS = 0x4000_0000 | 0x10_0000;
-/** Nothing tells when a pipe appears. */
+/** The polling interval, because Windows has no event for a new pipe. */
 const LOOK_MS = 10;
 
-/** The program listens there in the place of `channel.sock`. */
+/** The named pipe that replaces `channel.sock` on Windows. */
 export const channelPipe = (activation: string): string => `\\\\.\\pipe\\idunn-${activation}`;
 
-/** Windows says who serves this very connection. Nothing is said to any other server. */
+/** Connects once exactly this process serves the pipe. Sends nothing to any other server. */
 export const reachPipe: ReachPipe = async ({ main, path, timers, abandoned }, withinMs) => {
   let late = false;
   const withdraw = timers.after(withinMs, () => {

@@ -50,7 +50,7 @@ export interface Suspended {
 
 const handleList = (...handles: readonly number[]): Buffer => Buffer.from(BigInt64Array.from(handles, BigInt).buffer);
 
-/** The 32 bits that a call writes through its last parameter. */
+/** Returns the 32-bit value that a call writes to its output parameter. */
 export function readNumber(name: string, call: (value: Buffer) => number): number {
   const value = Buffer.alloc(4);
   if (call(value) === 0) throw windowsError(name);
@@ -110,7 +110,7 @@ function createWith({ program, commandLine, environmentBlock, cwd }: Creation, s
     calls().CreateProcessW(program, line, null, null, 1, flags, block, cwd, startup, created) !== 0;
   // A process that ignores Ctrl+C passes that on to its children.
   calls().SetConsoleCtrlHandler(null, 0);
-  // It leaves the agent's own job where that job allows it, and is nested in it elsewhere.
+  // Break away from the agent's own job if that job allows it. Otherwise the new job is nested in it.
   const isCreated =
     attempt(CREATION | CREATE_BREAKAWAY_FROM_JOB) ||
     (kernel32().GetLastError() === ERROR_ACCESS_DENIED && attempt(CREATION));

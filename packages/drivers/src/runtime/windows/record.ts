@@ -8,7 +8,7 @@ import { directoryName, filesNamed } from '../activations/activation-directory.t
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));
 
-/** Created exclusively while the process is still suspended: who has created it may resume, and nobody else (I1). */
+/** Created exclusively while the process is suspended. Only its creator may resume the process (I1). */
 export const startRecordSchema = z.strictObject({
   schema: z.literal('idunn.windows-start/v1'),
   target: z.string(),

@@ -30,9 +30,9 @@ export interface WindowsDriverOptions extends WorkloadDriverOptions {
   readonly digests?: Pick<DigestMemo, 'recall'>;
 }
 
-/** Node cannot wait for a handle without a thread for each, so watched programs are looked at. */
+/** Polling intervals. Node would need one thread per handle to wait for exits. */
 const LOOK_MS = { watched: 100, stopping: 10 };
-/** How long the processes of a job that was ended may take to go. */
+/** How long to wait for the processes of a terminated job to disappear. */
 const KILL_MS = 10_000;
 
 /** Runs each program in a job object of its own: see docs/windows.md. */
@@ -99,7 +99,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     return seen(left);
   }
 
-  /** Only a loss of power damages a record, and no process outlives that. */
+  /** Skips damaged records: only a power loss damages one, and no process survives that. */
   async launched(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>> {
     const { runtime } = this.#options.roots;
     const records = (await keptNames(runtime)).map((name) => readRecord(recordFileNamed(runtime, name)));
@@ -114,7 +114,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     if (record === null || record === 'damaged') return unknown(`the start of ${handle.activation} is not on record`);
     if (record.release !== release) return unknown(`it was started from release ${record.release}`);
     const runs = await this.#measure(handle, record.entry);
-    // A process of Windows never becomes another program, so it has the words that it was created with.
+    // Windows has no `exec`, so a process keeps the argv that it was created with.
     return runs.kind === 'seen' ? seen({ identity: handle.identity, argv: record.argv, ...runs.value }) : runs;
   }
 
@@ -125,7 +125,8 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     if (isOther && activeProcesses(activation).kind !== 'absent') {
       return { kind: 'unknown', because: `${activation} was started as another process` };
     }
-    // While the job is held, it counts its processes. Its name alone vanishes before the last ones have ended (I1).
+    // Hold the job open to count its processes. Without a handle, its name vanishes before the last ones have exited
+    // (I1).
     const job = openJob(activation);
     try {
       const hasEnded = (): boolean => lifeOf(handle).kind === 'absent';
@@ -154,7 +155,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     return { status, logLimits: record.log };
   }
 
-  /** The job goes on answering for it. */
+  /** Deletes the record. `find` then relies on the job object. */
   async forget(activation: string): Promise<void> {
     await unlinkIfThere(recordFile(this.#options.roots.runtime, activation));
     this.#letGo(activation);
@@ -220,7 +221,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   }
 }
 
-/** A pid that cannot be opened may be another user's by now. Then the job decides. */
+/** A pid that cannot be opened may belong to another user by now. The job object then decides. */
 function lifeOf({ activation, identity }: Pick<WindowsHandle, 'activation' | 'identity'>): Evidence<'alive'> {
   const life = windowsLife(identity.pid, identity.startTime);
   return life.kind === 'unknown' && activeProcesses(activation).kind === 'absent' ? absent : life;

@@ -16,7 +16,7 @@ interface TaskAnswer {
   readonly text: string;
 }
 
-/** Runs schtasks.exe with these words. */
+/** Runs schtasks.exe with these arguments. */
 export type Scheduler = (...words: readonly string[]) => Promise<TaskAnswer>;
 
 export const schedulerIn =
@@ -62,8 +62,8 @@ export interface LogonTask {
 const escaped = (text: string): string => text.replace(/[&<>]/g, (mark) => `&#${mark.charCodeAt(0)};`);
 
 /**
- * The scheduler restarts no task that has ended. So a loop starts the agent until it exits with a last status.
- * `schtasks /End` ends only a task's first process, the loop's parent: the loop then ends the agent and itself.
+ * The Task Scheduler never restarts a task, so this loop restarts the agent until it exits with one of `lastExits`.
+ * `schtasks /End` kills only the loop's parent; the loop notices, and stops the agent and itself.
  */
 export const keptRunning = ([node = '', ...words]: readonly string[], lastExits: readonly number[]): string[] => [
   node,
@@ -77,7 +77,9 @@ export const keptRunning = ([node = '', ...words]: readonly string[], lastExits:
   ...words,
 ];
 
-/** In the user's own session, without a window or a time limit, and at normal priority, which programs inherit. */
+/**
+ * A task that runs in the user's session, without a window or time limit, at normal priority (which programs inherit).
+ */
 export function taskDefinition({ user, systemRoot, argv }: LogonTask): string {
   const account = `<UserId>${escaped(user)}</UserId>`;
   return `<?xml version="1.0" encoding="UTF-16"?>
@@ -99,7 +101,7 @@ export function taskDefinition({ user, systemRoot, argv }: LogonTask): string {
 `;
 }
 
-/** Registers the task in the place of an earlier one, and starts it. */
+/** Registers the task, replacing any earlier one, and starts it. */
 export async function installTask(ask: Scheduler, task: LogonTask): Promise<Outcome<'installed'>> {
   const file = join(tmpdir(), `${task.name}.xml`);
   await placePrivate(file, Buffer.from(`\ufeff${taskDefinition(task)}`, 'utf16le'));

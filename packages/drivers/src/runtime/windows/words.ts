@@ -1,7 +1,7 @@
-/** `CreateProcess` takes so many UTF-16 units, the closing zero among them. */
+/** The limit of `CreateProcess`, in UTF-16 units including the terminating zero. */
 const COMMAND_LINE_LIMIT = 32_767;
 
-/** Quotes a word so that the C runtime and `CommandLineToArgvW` read it back as it is. */
+/** Quotes an argument so that the C runtime and `CommandLineToArgvW` parse it back unchanged. */
 function quoted(word: string): string {
   if (/^[^\s"]+$/.test(word)) return word;
   // Backslashes count double only before a quote, the closing one included.
@@ -10,7 +10,7 @@ function quoted(word: string): string {
 
 export const commandLine = (argv: readonly string[]): string => argv.map(quoted).join(' ');
 
-/** Why Windows cannot start these words as they are; `null` if it can. */
+/** Why Windows cannot start this command unchanged; `null` if it can. */
 export function unstartable(argv: readonly string[], environment: Readonly<Record<string, string>>): string | null {
   // Windows hands such a file to cmd.exe, which reads the arguments as commands.
   if (/\.(?:bat|cmd)[. ]*$/i.test(argv[0] ?? '')) return 'it is a batch file, and Idunn starts no shell';

@@ -24,13 +24,16 @@ export interface ForeignStore {
 export interface OriginalsRequest {
   readonly id: string;
   readonly stores: readonly ForeignStore[];
-  /** Their program still writes. Otherwise they are read as bytes, so that not even a side file appears beside them. */
+  /**
+   * Whether the program is still writing. If not, the files are copied as bytes, so that SQLite creates no side files
+   * beside them.
+   */
   readonly isLive: boolean;
-  /** An unfinished file elsewhere, which goes with the copy. */
+  /** A partial file elsewhere, to delete together with the copy. */
   readonly draft?: string;
 }
 
-/** Copies the originals into the layout of a state root, which lives as long as `use` runs. */
+/** Copies the originals into a temporary state root, which exists while `use` runs. */
 export async function withOriginals<T>(
   scratch: Scratch,
   { id, stores, isLive, draft }: OriginalsRequest,
@@ -62,7 +65,7 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, co
   const orders = { from: dirname(store.original), to, stores, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
   const asBytes = { ...orders, as: 'root', owners: [uid] } as const;
   await mkdir(dirname(to), { mode: 0o700 });
-  // SQLite opens files by name, so root reads a living database only with the rights of its owner.
+  // SQLite opens files by name, so root reads a live database only as the file's owner.
   const as = isLive && process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, stateGid: null } : null;
   if (as !== null) await giveTo(dirname(to), as);
   let copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, context);
@@ -76,7 +79,8 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, co
     throw new Error(`${store.original} has ${copied.bytes} bytes, more than is free in ${dirname(to)}`);
   }
   if (copied.kind !== 'copied') throw new Error(copied.because);
-  // An upload may be under way while the program lives. An encrypted database is whole in its bytes.
+  // A changing file is tolerated while the program runs, as during an upload. An encrypted database is complete as a
+  // byte copy.
   const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable' && !(isLive && kind === 'changing'));
   if (loss !== undefined) throw new Error(`${dirname(store.original)}/${loss.text}`);
   refuseLog(store, join(to, basename(store.original)));
@@ -88,7 +92,7 @@ export function refuseLog({ kind, original }: ForeignStore, copy: string): void 
   throw new Error(`${original} is encrypted and has a log beside it; name its directory with --store ID=PATH`);
 }
 
-/** Packs such a copy as a backup, reads it back, and gives it its name. Answers the bytes of its content. */
+/** Packs the copy as a backup, verifies it, and renames it into place. Returns the size of its content. */
 export async function packOriginals(
   copy: string,
   { draft, file, facts }: { readonly draft: string; readonly file: string; readonly facts: BackupFacts },
@@ -102,6 +106,6 @@ export async function packOriginals(
   return ok(packed.value.contentBytes);
 }
 
-/** Has a helper program copy nothing, which takes as long as starting one does. */
+/** Runs an empty copy, which takes as long as starting the helper program. */
 export const startHelper = (place: string, context: CopyContext): Promise<unknown> =>
   runCopier({ from: place, to: join(place, 'nothing'), stores: [], limitBytes: 0 }, context);

@@ -14,9 +14,9 @@ import { isThere } from '../sqlite-lease/exchange.ts';
 import { type ForeignStore, refuseLog } from './originals.ts';
 
 export interface ReturnRequest {
-  /** The same for every repeat. */
+  /** Stays the same across retries. */
   readonly id: string;
-  /** The state root, in which nothing writes. */
+  /** The state root. No program may be writing to it. */
   readonly root: string;
   readonly stores: readonly ForeignStore[];
   /** The users of the target. */
@@ -42,8 +42,8 @@ export async function whyNoWayBack({ original }: ForeignStore): Promise<Refusal 
 }
 
 /**
- * Puts verified copies of the stores in the place of their originals, which are kept beside them. Nobody uses either
- * side until this has answered, so after a death it simply begins again. `after` is called after each rename.
+ * Replaces the originals with verified copies of the stores, and keeps the originals beside them. Neither side is in
+ * use until this returns, so after a crash it can simply run again. `after` is called after each rename.
  */
 export async function returnStores(
   request: ReturnRequest,
@@ -88,7 +88,7 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, c
   await promisify(execFile)('sync', ['-f', draft], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
 }
 
-/** The log of an original must never lie beside the new database: SQLite would apply it. */
+/** Moves the original's WAL away first, because SQLite would apply it to the new database. */
 async function exchange(store: ForeignStore, id: string, after: () => void): Promise<void> {
   const { kind, original, path } = store;
   const kept = keptOf(store, id);
@@ -100,7 +100,7 @@ async function exchange(store: ForeignStore, id: string, after: () => void): Pro
   for (const file of ['', ...(kind === 'sqlite' ? SIDE_FILES : [])].map((side) => `${original}${side}`)) {
     if (!isThere(file)) continue;
     const place = `${aside.path}/${basename(file)}`;
-    // Where the original is kept already, this is the copy of an earlier attempt.
+    // If the original was already moved aside, this file is a copy from an earlier attempt.
     await (isThere(place) ? removeTree(file) : rename(file, place));
     after();
   }

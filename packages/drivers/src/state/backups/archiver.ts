@@ -8,7 +8,7 @@ import type { ArchiverAnswer, ArchiverOrders } from './run-archiver.ts';
 import { unpack, writeNewRows } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
 
-/** Packs and unpacks backups in a process of its own, so that neither takes the daemon's time or memory. */
+/** Packs and unpacks backups in a separate process, to spare the daemon's time and memory. */
 async function follow(orders: ArchiverOrders): Promise<Outcome<BackupManifest | 'written'>> {
   switch (orders.kind) {
     case 'pack':

@@ -19,13 +19,13 @@ export interface AssembleRequest {
   readonly stores: readonly StateStore[];
   /** In a directory that exists. A file of that name is replaced. */
   readonly file: string;
-  /** Makes one store somewhere in the empty directory `work`, and answers its path. */
+  /** Writes one store into the empty directory `work`, and returns its path. */
   fetch(store: StateStore, work: string): Promise<Outcome<string>>;
-  /** Asked when every store is fetched. */
+  /** Called after all stores are fetched. */
   facts(): Promise<Outcome<BackupFacts>>;
 }
 
-/** Makes a backup of stores that come from elsewhere than a living state. */
+/** Builds a backup from stores that are fetched instead of copied from a live state. */
 export async function assembleBackup(
   scratch: Scratch,
   request: AssembleRequest,
@@ -38,7 +38,7 @@ export async function assembleBackup(
     const copy = join(top, 'state');
     await (await open(draft, 'wx', 0o600)).close();
     await makeDirectory(copy);
-    // A store comes before those inside it.
+    // Place each store before any store nested in it.
     for (const store of request.stores.toSorted((a, b) => a.path.length - b.path.length)) {
       const work = join(top, 'stores', store.id);
       await makeDirectory(work);
@@ -61,7 +61,7 @@ export async function assembleBackup(
   }
 }
 
-/** A program may have left a link on the way to an inner store, and it is not followed. */
+/** Moves a store into the copy without following links, which a program may have left in its path. */
 async function moveInto(copy: string, path: string, from: string): Promise<void> {
   using above = pinDirectory(copy, dirname(path), (name) => {
     mkdirSync(name, 0o700);

@@ -14,7 +14,9 @@ export interface BackupPlace {
   readonly revision: string;
 }
 
-/** A backup that lacks a file of a store is no way back, so it is refused. */
+/**
+ * Takes the backup before a migration. Refuses one that lacks a store's file, because it could not restore the state.
+ */
 export async function backUpFor(
   backup: BackupDriver,
   { plan, from, keepsSchema }: Pick<MigrationGrant, 'plan' | 'from' | 'keepsSchema'>,
@@ -38,7 +40,7 @@ export async function backUpFor(
     return refused({ ...taken.refusal, remedy: `Remove the cause, and run idunn up ${target} again.` });
   }
   const losses = taken.ok ? (taken.value.manifest.losses ?? []) : [];
-  // Other flaws are those of a state that is being written, or were in it before.
+  // Other flaws come from concurrent writes or were already in the state, and are tolerated.
   const lacking = losses.filter(({ kind }) => kind === 'odd-name').map(({ text }) => text);
   if (lacking.length === 0) return taken;
   await unlinkIfThere(file);

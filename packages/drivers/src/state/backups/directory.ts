@@ -40,7 +40,7 @@ export async function listBackups(directory: string, target: string): Promise<Ba
   return { backups: backups.toSorted((a, b) => timeOf(b) - timeOf(a)), unreadable };
 }
 
-/** Throws for what is no regular file with a manifest. */
+/** Throws unless the path is a regular file with a manifest. */
 export async function backupAt(file: string): Promise<BackupFile> {
   const status = await stat(file);
   if (!status.isFile()) throw new Error('it is not a regular file');

@@ -11,7 +11,7 @@ import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
 export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets'> {
-  /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
+  /** Where states are copied and unpacked. Under root, workload users must be able to traverse to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
   readonly timers: Timers;
@@ -19,7 +19,7 @@ export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | '
 }
 
 export interface BackupDriver extends RestorePort {
-  /** For other copies of states, which are cleared away like those of backups. */
+  /** For other temporary copies of states, which get the same cleanup. */
   readonly scratch: Scratch;
   /** Runs work on a state after the backups and restores of it that are under way. */
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
@@ -32,13 +32,13 @@ export interface BackupDriver extends RestorePort {
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Like `verify`, for a rehearsal, which needs no room beside the state. */
   readonly unpack: RestorePort['verify'];
-  /** A transaction has ended. If it was a restore, what it has unpacked goes. */
+  /** Deletes what a restore unpacked, after its transaction has ended. */
   discard(transaction: string): void;
-  /** Gives up the copies that are under way, and waits until they are cleared away. */
+  /** Aborts running copies and waits for their cleanup. */
   close(): Promise<void>;
 }
 
-/** Makes the driver, which first removes what a dead daemon left unfinished. */
+/** Creates the driver. It first removes the unfinished work of a dead daemon. */
 export function createBackupDriver({ scratch: root, timers, log, ...deps }: BackupDriverOptions): BackupDriver {
   const { lease } = deps;
   const scratch = new Scratch(root, timers);
@@ -77,7 +77,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
         await scratch.end(request.id);
       }
     },
-    // `close` does not abort these three, and waits for them. They end with their caller's signal.
+    // `close` waits for these three but does not abort them. Only their caller's signal does.
     unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.unpack(request, signal)),
     verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
     replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),

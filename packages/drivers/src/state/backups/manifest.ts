@@ -20,27 +20,29 @@ export const manifestSchema = z.object({
   takenAt: z.iso.datetime(),
   actor: name,
   reason: z.string().nullable(),
-  /** The commit of the release that the state belonged to. */
+  /** The commit of the release that was running on the state. */
   revision: name,
   stateId: name,
   stateSchema: name,
-  /** The epoch of the lease then. A restore goes on above it. */
+  /** The lease epoch at the time of the backup. A restore continues with a higher one. */
   epoch: z
     .int()
     .min(0)
     .max(2 ** 48),
   stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres']), path: storePath })),
-  /** The first things in the state root that were left out or not copied faithfully. */
+  /** The first few entries of the state root that were omitted or not copied exactly. */
   flaws: z.array(z.string()),
-  /** The flaws by which a file of a store is missing or may be wrong. Absent without flaws, and in older backups. */
+  /**
+   * The flaws that mean a store's file is missing or may be wrong. Absent if there are no flaws, and in older backups.
+   */
   losses: z.exactOptional(z.array(z.object({ kind: z.enum(LOSS_KINDS), text: z.string() }))),
-  /** What a person should know of a backup that is exact, such as a database that only its program can check. */
+  /** Warnings about an exact backup, such as a database that only its program can check. */
   warnings: z.exactOptional(z.array(z.string())),
-  /** It holds the files of a database server that ran meanwhile, and nobody knows whether they fit together. */
+  /** Set if the backup holds the files of a running database server, which may be inconsistent. */
   unverified: z.exactOptional(z.literal(true)),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),
-  /** So many of these bytes are holes of sparse files, and need no room. */
+  /** How many of the content bytes are holes in sparse files, which need no space. */
   holeBytes: z.exactOptional(z.int().nonnegative()),
   digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
 });
@@ -49,12 +51,12 @@ export type BackupManifest = z.infer<typeof manifestSchema>;
 export type Content = Pick<BackupManifest, 'entries' | 'contentBytes' | 'digest'>;
 export type BackupFacts = Omit<BackupManifest, keyof Content>;
 
-/** The same with further warnings, each once. The field stays absent if there is none. */
+/** Adds warnings without duplicates. The field stays absent if there are none. */
 export function withWarnings<Facts extends BackupFacts>(facts: Facts, more: readonly string[]): Facts {
   return more.length === 0 ? facts : { ...facts, warnings: [...new Set([...(facts.warnings ?? []), ...more])] };
 }
 
-/** No database in the backup had a finding. The warnings that a manifest is packed with are all of databases. */
+/** Whether no database in the backup had a problem. All warnings stored in a manifest concern databases. */
 export const hasSoundDatabases = ({ warnings, losses = [] }: BackupManifest): boolean =>
   warnings === undefined && !losses.some(({ kind }) => kind === 'damaged' || kind === 'unreadable');
 
@@ -65,7 +67,7 @@ export function isInside(path: string): boolean {
 
 /** One file, directory or symbolic link of a backup. */
 export interface ArchiveEntry {
-  /** From the state root. */
+  /** Relative to the state root. */
   readonly path: string;
   readonly type: 'file' | 'directory' | 'symlink';
   /** Permission bits only. */
@@ -74,7 +76,7 @@ export interface ArchiveEntry {
   readonly linkname: string | null;
 }
 
-/** What comes back of an entry besides its content. The digest does not cover it; the checksum of gzip does. */
+/** The metadata that a restore reproduces. The digest does not cover it, but gzip's checksum does. */
 export interface EntryDetails {
   /** To the millisecond. */
   readonly mtime: Date;
@@ -84,10 +86,10 @@ export interface EntryDetails {
   readonly isSparse: boolean;
 }
 
-/** The comment in the extended header of a file with holes. Every tar passes over a comment in silence. */
+/** The pax comment that marks a sparse file. Every tar silently ignores comments. */
 export const SPARSE = 'sparse';
 
-/** The digest of all entries and their bytes, in the order of the archive. Times and owners are no content. */
+/** The digest of all entries and their bytes, in archive order. It excludes times and owners. */
 export class ContentDigest {
   readonly #hash = createHash('sha256');
   entries = 0;

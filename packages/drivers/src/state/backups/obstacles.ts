@@ -15,8 +15,8 @@ const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
 type Size = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
 
 /**
- * Why the state's disk could not take a backup's stores beside the old ones; `null` if it could. From `scratch` on the
- * same mount they are only renamed.
+ * Why the state's disk has no room for a backup's stores beside the old ones, or `null`. On the same mount as `scratch`
+ * they need none.
  */
 export function whyNoRoomBeside({ root }: StateContract, scratch: string, size: Size): Refusal | null {
   if (mountOf(root) === mountOf(scratch)) return null;
@@ -42,13 +42,15 @@ const REFUSED = 'A restore here would be refused.';
 /** Whether a backup's warning is one of `obstaclesTo`. */
 export const isObstacle = (warning: string): boolean => warning.startsWith(REFUSED);
 
-/** Warns of what would stop a restore of this backup into this state today, while there is time to mend it. */
+/** Warnings about what would block restoring this backup today, so that the operator can fix it in time. */
 export function obstaclesTo(state: StateContract, scratch: string, size: Size): readonly string[] {
   const obstacle = whyImmovable(state) ?? whyNoRoomBeside(state, scratch, size);
   return obstacle === null ? [] : [`${REFUSED} ${obstacle.reason} ${obstacle.remedy}`];
 }
 
-/** Why the stores of a state could not be exchanged by renaming; `null` if they can. An exchange cannot turn back. */
+/**
+ * Why the stores of a state cannot be swapped by renaming, or `null`. Checked first, because a swap cannot be undone.
+ */
 export function whyImmovable({ root, stores }: StateContract): Refusal | null {
   const inspected = inspectRoot(root);
   if (!inspected.ok) return inspected.refusal;

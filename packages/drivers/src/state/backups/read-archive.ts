@@ -22,11 +22,11 @@ import {
 export interface ArchiveSink {
   /** Called before any entry. False ends the reading. */
   begin(manifest: BackupManifest): boolean;
-  /** Takes the chunks to their end. The entry's directory has come before it. */
+  /** Must consume all chunks. An entry's parent directory always comes first. */
   entry(entry: ArchiveEntry, details: EntryDetails, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** Reads everything and keeps nothing. */
+/** A sink that discards everything. */
 export const NOWHERE: ArchiveSink = {
   begin: () => true,
   async entry(_entry, _details, chunks) {
@@ -34,7 +34,7 @@ export const NOWHERE: ArchiveSink = {
   },
 };
 
-/** The manifest alone, which says nothing about the rest of the file. Throws if there is none. */
+/** Reads only the manifest, without verifying the content. Throws if there is none. */
 export const readManifest = (file: string): Promise<BackupManifest> =>
   readArchive(file, { ...NOWHERE, begin: () => false });
 
@@ -42,7 +42,7 @@ export const readManifest = (file: string): Promise<BackupManifest> =>
 export async function readArchive(file: string, sink: ArchiveSink): Promise<BackupManifest> {
   const tar = extract();
   const reading = pipeline(createReadStream(file), createGunzip({ chunkSize: 131_072 }), tar);
-  // The loop below hears of a failure too.
+  // The loop below receives the same error.
   reading.catch(() => {});
   const content = new ContentDigest();
   const directories = new Set(['.']);
@@ -56,7 +56,7 @@ export async function readArchive(file: string, sink: ArchiveSink): Promise<Back
         continue;
       }
       const entry = entryOf(stream.header);
-      // So nothing is ever written through a link.
+      // Requiring a real parent directory prevents writing through a link.
       if (!directories.has(dirname(entry.path))) throw new Error(`${entry.path} lies in no directory of the backup`);
       if (entry.type === 'directory') directories.add(entry.path);
       content.begin(entry);

@@ -33,10 +33,13 @@ export function stateOf({ state, target }: Plan): StateContract {
   return state;
 }
 
-/** Restores states. A verified backup waits unpacked in scratch; after a death of the daemon it is verified again. */
+/**
+ * Restores states. A verified backup stays unpacked in scratch until it is used. After a daemon crash it is verified
+ * again.
+ */
 export class Restorer {
   readonly #deps: RestoreDeps;
-  /** By restore, the manifest of what waits. */
+  /** The manifests of the unpacked backups, by restore id. */
   readonly #waiting = new Map<string, BackupFile['manifest']>();
 
   constructor(deps: RestoreDeps) {
@@ -53,7 +56,7 @@ export class Restorer {
     if (!unpacked.ok || manifest === undefined) return unpacked;
     const state = stateOf(plan);
     const cramped = isThere(state.root) ? whyNoRoomBeside(state, this.#deps.scratch.pathOf(id), manifest) : null;
-    // A trial: the rows are written again once their epoch is decided.
+    // Write the rows once as a test. They are rewritten when the epoch is decided.
     const ready = cramped === null ? await this.#writeRows(request, manifest, signal) : refused(cramped);
     if (!ready.ok) await this.discard(id);
     return ready.ok ? unpacked : ready;
@@ -61,7 +64,7 @@ export class Restorer {
 
   async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const state = stateOf(plan);
-    // A missing root is made once the backup has passed.
+    // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
     const verified = await verifyBackup(this.#deps.scratch, { id, file, state }, signal);
@@ -79,7 +82,7 @@ export class Restorer {
     });
   }
 
-  /** Removes what waits for a restore that has ended. */
+  /** Deletes the unpacked backup of a finished restore. */
   async discard(id: string): Promise<void> {
     if (this.#waiting.delete(id)) await this.#deps.scratch.end(id);
   }
@@ -87,11 +90,11 @@ export class Restorer {
   async replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>> {
     const { id, plan } = request;
     const state = stateOf(plan);
-    // An unmounted disk may hold half of this exchange (I10).
+    // Refuse a missing root: an unmounted disk may hold a half-finished swap (I10).
     if (!isThere(state.root)) return refused(refusal('restore-unfinished', `The state root ${state.root} is missing.`));
     const about = aboutOld(request);
     const file = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(about));
-    // The workload's user could put a link in the way of root. Its next start gives the state back.
+    // Take the state from the workload's user, who could plant a link for root to follow. The next start gives it back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
     const keepsOld = async (): Promise<boolean> => !(await backupAt(file).then(isComplete, () => false));
     await removeTree(join(state.root, INCOMING));
@@ -116,7 +119,7 @@ export class Restorer {
       await removeTree(join(state.root, INCOMING));
       const staged = await this.#stage(request, signal);
       if (!staged.ok) return staged;
-      // First, so that the backup of the old state cannot take the room that was checked.
+      // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
       await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
       // If the old state cannot be backed up, as when it is damaged, its files are kept as they are.
       await takeBackup(this.#deps, { id: `${id}-old`, state, launch, file, about: aboutOld(request) }, signal);
@@ -161,7 +164,7 @@ export class Restorer {
   }
 }
 
-/** The same for every repeat, so that a restore makes one copy. */
+/** Deterministic, so that a retried restore makes only one backup of the old state. */
 const aboutOld = ({ id, plan, actor, askedAtMs }: ReplaceRequest) =>
   ({
     fleet: plan.fleet,
@@ -173,7 +176,7 @@ const aboutOld = ({ id, plan, actor, askedAtMs }: ReplaceRequest) =>
     revision: plan.source.commit,
   }) as const;
 
-/** Brings the new stores to the disk of the state, durably. */
+/** Moves the new stores to the state's disk and syncs them. */
 export async function carry(from: string, incoming: string, id: string): Promise<void> {
   await mkdir(incoming, { mode: 0o700 });
   await writeFile(join(incoming, 'id'), id, { mode: 0o600 });

@@ -12,7 +12,7 @@ export type ArchiverOrders =
   | { readonly kind: 'unpack'; readonly file: string; readonly to: string; readonly state: StateContract }
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow };
 
-/** `pack` and `unpack` answer the manifest of a file whose whole content was read and found to match it. */
+/** `pack` and `unpack` return the manifest after checking the whole content against it. */
 export type ArchiverResult<Orders extends ArchiverOrders> = Orders['kind'] extends 'rows' ? 'written' : BackupManifest;
 
 export type ArchiverAnswer<Result> = { readonly kind: 'done'; readonly outcome: Outcome<Result> } | Failed;

@@ -6,12 +6,12 @@ import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import type { CopyContext } from '../../system/run-program.ts';
 import { letPass } from '../../system/user/give.ts';
 
-/** Copying, packing and unpacking may each take so long. */
+/** The time limit for each of copying, packing and unpacking. */
 const LIMIT_MS = 6 * 3_600_000;
-/** A link to the unfinished file that a piece of work writes elsewhere. */
+/** A link to the partial file that a job writes elsewhere, so that cleanup finds it. */
 const DRAFT_LINK = 'draft';
 
-/** One private directory for each backup or restore under way. Nothing in it outlives the daemon that made it. */
+/** One private directory for each running backup or restore. The next daemon deletes whatever is left. */
 export class Scratch {
   readonly #root: string;
   readonly #timers: Timers;
@@ -41,7 +41,7 @@ export class Scratch {
 
   async end(id: string): Promise<void> {
     const draft = await readlink(join(this.pathOf(id), DRAFT_LINK)).catch(() => null);
-    // A draft that could not be made may not be removable either.
+    // Ignore errors: if the draft could not be created, deleting it may fail too.
     if (draft !== null) await unlinkIfThere(draft).catch(() => {});
     await removeTree(this.pathOf(id));
   }

@@ -21,7 +21,7 @@ import type { Scratch } from './scratch.ts';
 
 const SIDE_FILE = /-(?:wal|shm|journal)$/;
 
-/** The backup is known to hold every byte of its stores. */
+/** Whether the backup is known to hold every byte of its stores. */
 export const isComplete = ({ manifest }: BackupFile): boolean =>
   manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
 
@@ -32,9 +32,9 @@ export interface TakeRequest {
   readonly launch: LaunchContract;
   /** A new file in a directory that exists. */
   readonly file: string;
-  /** A state of which no store exists yet is backed up too. */
+  /** Back up the state even if none of its stores exists yet. */
   readonly mayBeEmpty?: boolean;
-  /** Its programs may be running, and with them a database server in a store of files. */
+  /** Whether its programs may be running, possibly with a database server in a file store. */
   readonly isLive?: boolean;
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
@@ -44,7 +44,10 @@ export interface BackupDeps {
   readonly lease: Pick<LeasePort, 'read'>;
 }
 
-/** Copies a state while its program may write, and packs it. The file gets its name once it was read back whole. */
+/**
+ * Copies and packs a state while its program may write. The file gets its final name only after it was read back and
+ * verified.
+ */
 export async function takeBackup(
   { scratch, lease }: BackupDeps,
   request: TakeRequest,
@@ -79,7 +82,7 @@ export async function takeBackup(
 
 const EXISTS = 'it exists, and a backup replaces nothing';
 
-/** Makes the empty draft before any long work; answers why it cannot be made. */
+/** Creates the empty draft before any long work. Returns the reason if that fails. */
 async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<string | null> {
   if (existsSync(file)) return EXISTS;
   try {
@@ -122,7 +125,7 @@ async function copyWithFacts(
   return ok(withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []));
 }
 
-/** What a program keeps beside its stores is in no backup. Its operator should learn that before it is needed. */
+/** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
 async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
   const declared = new Set(outermost(stores).map(({ path }) => path));
   const found = new CopyFindings();
@@ -137,7 +140,7 @@ async function undeclaredIn({ root, stores }: StateContract): Promise<readonly s
   return found.texts;
 }
 
-/** The lease row knows which schema was written last. A state without a row has the schema of its build. */
+/** Reads the epoch and last written schema from the lease row. A state without a row has its build's schema. */
 async function positionOf(
   lease: BackupDeps['lease'],
   state: StateContract,

@@ -49,7 +49,7 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
     const damage = oddStore(to, state) ?? damageIn(to, known, warnings);
     if (damage !== null) throw new Error(damage);
     for (const [path, { mode, mtime }] of directories.toReversed()) {
-      // The owner of a store, or of a directory above one, must be able to change it, or it could not be moved.
+      // The owner needs write access to a store and its parent directories, or the store could not be moved.
       const isOnTheWay = state.stores.some((store) => `${store.path}/`.startsWith(`${path}/`));
       chmodSync(join(to, path), isOnTheWay ? mode | 0o700 : mode);
       lutimesSync(join(to, path), mtime, mtime);
@@ -98,7 +98,7 @@ function whyNoRoom({ contentBytes, holeBytes = 0 }: BackupManifest, to: string):
   return refusal('backup-no-space', reason);
 }
 
-/** A store that is not of its declared kind, or that is reached through a link. */
+/** Finds a store that is not of its declared kind or is reached through a link. */
 function oddStore(to: string, { stores }: StateContract): string | null {
   for (const { kind, path } of stores) {
     for (let at = path; at !== '.'; at = dirname(at)) {
@@ -136,8 +136,8 @@ export interface NewRow {
 }
 
 /**
- * Gives the private copy of a state its lease rows, which name nobody (I1). A store that the backup lacks begins empty.
- * A database that carries no row now, but did once, gets the new one too: its program may compare rows again one day.
+ * Writes lease rows without a holder into a private copy of a state (I1). A store that the backup lacks starts empty. A
+ * database that once had a row also gets the new one, because a later build may check it again.
  */
 export function writeNewRows(copy: string, state: StateContract, row: NewRow): void {
   const carriers = leaseCarriers(state);

@@ -13,7 +13,7 @@ export interface VerifyRequest {
   readonly state: StateContract;
 }
 
-/** Where a verified backup lies unpacked, until its scratch directory ends. */
+/** Where a verified backup is unpacked, until its scratch directory is removed. */
 export const unpackedIn = (scratch: Scratch, id: string): string => join(scratch.pathOf(id), 'state');
 
 /** Unpacks a backup away from the state and checks all of it. A refusal leaves nothing behind. */

@@ -19,9 +19,11 @@ import {
   STATE,
 } from './manifest.ts';
 
-/** A restore waits for the copy of what it replaces, so speed counts more than size. */
+/** A restore waits for the backup of the old state, so speed matters more than size. */
 const GZIP = { level: 1, chunkSize: 131_072 };
-/** A file up to this size is read at once, and gzip gets pieces of it: each asynchronous step is costly. */
+/**
+ * Files up to this size are read whole, and gzip gets chunks of this size, because each asynchronous step is costly.
+ */
 const PIECE_BYTES = 1_048_576;
 
 interface Source {
@@ -85,7 +87,7 @@ function headerOf({ mtime, mode, isSparse: hasHoles }: EntryDetails): { mode: nu
     ...(fits && Number.isInteger(seconds) ? {} : { mtime: String(seconds) }),
     ...(hasHoles ? { comment: SPARSE } : {}),
   };
-  // The library writes its default in the place of a mode of 0, and drops the bits of the type.
+  // The library replaces a mode of 0 with its default. The file-type bit prevents that, and is not written.
   const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0) };
   return Object.keys(pax).length === 0 ? plain : { ...plain, pax };
 }

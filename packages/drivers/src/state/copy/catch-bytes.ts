@@ -13,23 +13,23 @@ import { systemTimers } from '@idunn/kernel';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
 import { bytesAt, hasSideFile, isHot } from './sqlite-files.ts';
 
-/** A database in rollback mode is caught between two transactions: tried so often, with this pause. */
+/** Retries for copying a rollback-mode database between two transactions: their number, and the pause below. */
 const CATCHES = 2_000;
 const CATCH_PAUSE_MS = 2;
 /** A database up to this size is taken into memory at once. */
 const IN_MEMORY_BYTES = 67_108_864;
-/** A file that was not touched for so long before a copy has other times than one that is touched during it. */
+/** After this long without a write, any new write is certain to change the file's timestamps. */
 const QUIET_MS = 20;
-/** So many catches that failed, until a transaction that stands open is taken for one that will not end. */
+/** After this many failed attempts, try copying the open transaction together with its journal. */
 const CATCHES_BEFORE_QUIET = 50;
 
-/** With the counter in the header, which rises with each transaction of a database in rollback mode. */
+/** Includes the header's change counter, which each transaction increments in rollback mode. */
 const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
 
 /**
- * Copies the bytes between two transactions, or, where one stands open and nobody writes, together with its journal:
- * that is what a loss of power would leave, and SQLite rolls it back when the copy is opened. False, with nothing
- * copied, once the database shows a log: a checkpoint writes without a journal.
+ * Copies the bytes between two transactions. If a transaction stays open and idle, copies the journal too: that equals
+ * a power loss, and SQLite rolls it back when the copy is opened. Returns false and copies nothing once the database
+ * has a WAL, because a checkpoint writes without a journal.
  */
 export async function catchRolledBack(from: SourceFile, to: string): Promise<boolean> {
   const journal = beside(from, '-journal');
@@ -62,7 +62,7 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<boo
   throw new Error(`${realpathSync(from.name)} is written without a pause long enough for a copy; ${remedy}`);
 }
 
-/** Whether a WAL database has its log and index, and keeps them. One that is opened for each request does not. */
+/** Whether a WAL database stays open, so that its log and index persist. One that is opened per request does not. */
 export async function staysOpen(from: SourceFile): Promise<boolean> {
   using log = pinSource(beside(from, '-wal'));
   if (log === null || !hasSideFile(from, '-wal') || !hasSideFile(from, '-shm')) return false;
@@ -77,8 +77,8 @@ export async function catchLogged(from: SourceFile, to: string): Promise<void> {
 }
 
 /**
- * Copies a WAL database and its log, which together are what a loss of power would leave. The log may grow meanwhile: a
- * transaction that is not whole in it is left out. If it begins anew or the database changes, nothing is copied.
+ * Copies a WAL database with its log, which equals a power loss. The log may grow meanwhile; an incomplete transaction
+ * is ignored. If the log restarts or the database changes, nothing is copied.
  */
 export async function tryLogged(from: SourceFile, to: string): Promise<boolean> {
   const log = beside(from, '-wal');
@@ -93,16 +93,16 @@ export async function tryLogged(from: SourceFile, to: string): Promise<boolean> 
   return isCaught;
 }
 
-/** With the salt that changes whenever the log begins anew. */
+/** The log's header includes a salt that changes whenever the log restarts. */
 const LOG_HEAD_BYTES = 32;
 
 /**
- * Takes a file's bytes as fast as can be, so that the moment between two transactions need not be long; a small file's
- * are written only once they have proved good. Nothing here waits for anything else of this process.
+ * Reads a file's bytes synchronously and as fast as possible, to fit between two transactions. A small file is held in
+ * memory, and the returned function writes it once the read is known to be good.
  */
 function take(from: SourceFile, to: string): () => void {
   using file = pinSource(from);
-  // A journal that went meanwhile; the stamps tell.
+  // The journal disappeared meanwhile. The caller detects that by the stamps.
   if (file === null) return () => {};
   if (file.status.size <= IN_MEMORY_BYTES) {
     const bytes = readFileSync(file.path);

@@ -6,12 +6,12 @@ import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyState } from './copy-state.ts';
 
 /**
- * Copies a state in a process of its own: POSIX locks fall when a process closes any descriptor of a file, so the
- * authority's own process never opens a living database for this.
+ * Copies a state in a separate process. POSIX releases a process's locks when it closes any descriptor of the file, so
+ * the daemon must not open a live database for copying.
  */
 const orders = JSON.parse(await text(process.stdin)) as CopyOrders;
 if (typeof orders.as === 'object') {
-  // Here and not by `setpriv`: that user need not be able to read Idunn's installation.
+  // Switch user here instead of with `setpriv`, because that user may be unable to read Idunn's installation.
   const { uid, gid, stateGid } = orders.as;
   process.setgroups?.(stateGid === null ? [] : [stateGid]);
   process.setgid?.(gid);
@@ -22,5 +22,6 @@ const answer: CopyAnswer = await copyState(orders).catch((error: unknown) => ({
   because: messageOf(error),
 }));
 writeSync(1, `${JSON.stringify(answer)}\n`);
-// Whoever closes a WAL database last checkpoints it and removes its log. A process that is killed only lets go (I7).
+// Closing the last connection would checkpoint the database and remove its log. Being killed only releases the locks
+// (I7).
 process.kill(process.pid, 'SIGKILL');

@@ -6,23 +6,23 @@ import { catchLogged, catchRolledBack, staysOpen, tryLogged } from './catch-byte
 import type { SourceFile } from './source-file.ts';
 import { isEncrypted, isLogged } from './sqlite-files.ts';
 
-/** All pages in one step: one read transaction, hence one moment of the database. */
+/** Copy all pages in one step, so that one read transaction gives a consistent snapshot. */
 const ALL_PAGES = 2_147_483_647;
-/** How long a WAL database that recovers is waited for, in milliseconds. */
+/** The busy timeout for a WAL database that is recovering. */
 const PATIENCE_MS = 5_000;
-/** Who holds a database for itself (`locking_mode=EXCLUSIVE`) never lets it go: it shows soon. */
+/** A short timeout, because a program in `locking_mode=EXCLUSIVE` never releases its lock. */
 const PATIENCE_FOR_READING_MS = 500;
 
-/** A WAL database that nobody keeps open is tried so often by its bytes, before SQLite opens it. */
+/** How many byte copies to try on a WAL database that no process keeps open, before opening it with SQLite. */
 const TRIES_BY_BYTES = 10;
 
 /** Connections stay open until this process is killed: closing the last one locks the program out, and checkpoints. */
 const held: DatabaseSync[] = [];
 
 /**
- * Copies a SQLite database at one moment, while its program writes, without a lock that could make a write wait or fail
- * (I7): an open WAL database in a read transaction; any other by its bytes, caught while nobody changes them. The copy
- * is `exact` unless a log or journal had to be applied to it. The lease row in the copy of a store names nobody.
+ * Takes a snapshot of a SQLite database without any lock that could delay or fail the program's writes (I7). An open
+ * WAL database is copied in a read transaction; any other as bytes, while it is not changing. The copy is `exact`
+ * unless a log or journal had to be applied. The lease row in a store's copy has no holder.
  */
 export async function copyDatabase(from: SourceFile, to: string, isStore: boolean): Promise<'exact' | 'consistent'> {
   const encrypted = isEncrypted(from);
@@ -34,10 +34,10 @@ export async function copyDatabase(from: SourceFile, to: string, isStore: boolea
 }
 
 async function capture(from: SourceFile, to: string, encrypted: boolean): Promise<'bytes' | 'backed-up'> {
-  // The header of an encrypted database does not tell its mode.
+  // The header of an encrypted database does not reveal its journal mode.
   if ((encrypted || !isLogged(from)) && (await catchRolledBack(from, to))) return 'bytes';
   if (!from.isForeign && !encrypted) {
-    // SQLite would make a log and an index beside a database that nobody has open.
+    // Prefer a byte copy: opening a closed database would create a log and an index beside it.
     for (let tried = 0; tried < TRIES_BY_BYTES && !(await staysOpen(from)); tried++) {
       if (await tryLogged(from, to)) return 'bytes';
     }
@@ -47,7 +47,7 @@ async function capture(from: SourceFile, to: string, encrypted: boolean): Promis
   return 'bytes';
 }
 
-/** False when its program lets nobody else read it. */
+/** Returns false if the program holds an exclusive lock. */
 async function backUp(from: string, to: string): Promise<boolean> {
   const database = openAnySchema(from, PATIENCE_FOR_READING_MS);
   held.push(database);
@@ -58,7 +58,7 @@ async function backUp(from: string, to: string): Promise<boolean> {
   return true;
 }
 
-/** Opens a database whose schema may use syntax that only its program's SQLite knows. Those tables are passed over. */
+/** Opens a database whose schema may use syntax that only its program's SQLite knows. Such tables are skipped. */
 export function openAnySchema(file: string, timeoutMs: number): DatabaseSync {
   const database = openDatabase(file, timeoutMs);
   database.enableDefensive(false);
@@ -81,7 +81,7 @@ function isReadable(database: DatabaseSync): boolean {
   }
 }
 
-/** Has SQLite apply the log or journal of a copy. A row that came with a store then belongs to another state. */
+/** Lets SQLite apply the log or journal of a copy. With `disowns`, also marks the lease row as belonging to a copy. */
 function settle(copy: string, disowns: boolean): void {
   using database = openAnySchema(copy, PATIENCE_MS);
   const tables = database.prepare("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'idunn_lease'").all();

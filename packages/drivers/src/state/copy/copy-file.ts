@@ -4,12 +4,12 @@ import { pinSource, type SourceFile } from './source-file.ts';
 import { copySparse, isSparse } from './sparse.ts';
 import { isDatabase } from './sqlite-files.ts';
 
-/** A file that changes while it is copied is copied so often at most. */
+/** The limit on attempts to copy a file that keeps changing. */
 const ATTEMPTS = 3;
 
 /**
- * `changing`: the file changed during every attempt. The last copy stays: of a log that only grows, it is a prefix.
- * `database`: nothing is copied. An encrypted database shows what it is only while its program has it open.
+ * `changing`: the file changed during every attempt, and the last copy is kept (for an append-only log, a prefix).
+ * `database`: nothing is copied. An encrypted database is recognizable only while its program has it open.
  */
 export function copySettled(file: SourceFile, target: string): 'settled' | 'changing' | 'database' {
   for (let attempt = 1; !isDatabase(file); attempt++) {
@@ -40,10 +40,10 @@ export function makeLike(status: Stats, copy: string): void {
   lutimesSync(copy, status.atime, status.mtime);
 }
 
-/** No setuid or setgid of a file is kept: after a restore the file may be another user's, or root's. */
+/** Drops setuid and setgid from files, because after a restore they may belong to another user or to root. */
 export const keptMode = (mode: number, isDirectory: boolean): number => mode & (isDirectory ? 0o3777 : 0o777);
 
-/** As root, a copy belongs to whom the original does: the program may become that user. */
+/** As root, gives the copy the original's owner, because the program may switch to that user. */
 export function ownLike({ uid, gid }: Stats, copy: string): void {
   if (process.geteuid?.() === 0) lchownSync(copy, uid, gid);
 }

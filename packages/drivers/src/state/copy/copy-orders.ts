@@ -2,33 +2,33 @@ import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
 import type { CopyFinding, LossKind } from './findings.ts';
 
-/** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
+/** The copier's instructions, sent as one JSON text on stdin. */
 export interface CopyOrders {
-  /** The state as it lives; only ever read. */
+  /** The live state. It is only read. */
   readonly from: string;
   /** A new directory for the copy. */
   readonly to: string;
   readonly stores: readonly StateStore[];
   readonly limitBytes: number;
-  /** The copy is to be kept, and no program runs on it: its databases are checked, and all its links stay. */
+  /** The copy is a backup and no program runs on it. Its databases are checked and all links are kept. */
   readonly isKept?: boolean;
   /** Nothing is copied: the databases in `from`, which nobody writes, are checked. */
   readonly checksOnly?: boolean;
   /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */
   readonly carriesLease?: boolean;
-  /** The databases had no finding before, so rows that now break their schema for certain are damage. */
+  /** The databases passed the check before, so rows that now clearly violate their schema count as damage. */
   readonly wasSound?: boolean;
   /**
-   * Where the program has users of its own: the one that owns the state, whom the copier becomes before it reads. Or
-   * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.
+   * For a program with its own users: the state's owner, to whom the copier switches before reading. `root` is for a
+   * state that no such user can read; the copier then reads only pinned files.
    */
   readonly as?: RunsAs | 'root';
-  /** As root: the users of the program. Only their files may have several links. */
+  /** When copying as root: the program's users. Only their files may have hard links. */
   readonly owners?: readonly number[];
 }
 
 export type CopyAnswer =
-  /** With its report, unless the copy is not to be kept. */
+  /** The findings are present only for a copy that is kept. */
   | {
       readonly kind: 'copied';
       readonly bytes: number;
@@ -40,5 +40,5 @@ export type CopyAnswer =
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
-  /** `denied`: its user may not read all of the state. */
+  /** `denied`: the copier's user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };

@@ -14,10 +14,10 @@ import { roomOf } from './sparse.ts';
 import { outermost } from './stores.ts';
 import { walk } from './walk.ts';
 
-/** So much of a disk is left free whatever is copied. */
+/** The disk space that a copy always leaves free. */
 export const RESERVE_BYTES = 67_108_864;
 
-/** Copies the stores of a state that are there; measures all of them, and the disk, before it writes anything. */
+/** Copies the existing stores of a state. Checks their size and the free space before writing anything. */
 export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   if (orders.checksOnly === true) {
     const warnings = new CopyFindings();
@@ -41,7 +41,7 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers };
 }
 
-/** The first declared database of a private copy whose file is damaged, in words; `null` if none is. */
+/** Describes the first damaged declared database of a private copy; `null` if there is none. */
 export function damageIn(
   copy: string,
   { stores, carriesLease, wasSound }: Pick<CopyOrders, 'stores' | 'carriesLease' | 'wasSound'>,

@@ -15,7 +15,7 @@ import { beside, type SourceFile, sourceAt } from './source-file.ts';
 import { bytesAt, hasSideFile, isEncrypted, isZeros, LOGS } from './sqlite-files.ts';
 import { about, type WalkedEntry, walk } from './walk.ts';
 
-/** One store of files on its way into a copy. */
+/** The context for copying one file store. */
 interface TreeCopy {
   readonly orders: CopyOrders;
   readonly report: CopyReport;
@@ -24,9 +24,9 @@ interface TreeCopy {
 }
 
 /**
- * Copies a directory as it is just then, while its program may write: a file that goes meanwhile is left out, and a
- * SQLite database is copied at one moment. Links that lead outside are left out, unless the copy is to be kept. The
- * report hears of everything that is not copied faithfully.
+ * Copies a directory while its program may write. Files that disappear are skipped, and each SQLite database is copied
+ * as a snapshot. Links that lead outside are skipped unless the copy is kept. Everything not copied exactly goes into
+ * the report.
  */
 export async function copyTree(top: SyncPinned, store: string, orders: CopyOrders, report: CopyReport): Promise<void> {
   const tree: TreeCopy = { orders, report, sideFiles: new Set() };
@@ -87,20 +87,23 @@ async function copyFile(tree: TreeCopy, { name, status }: WalkedEntry, path: str
     return makeLike(status, target);
   }
   const copy = { name: target, isForeign: false };
-  // SQLite may have begun to use it meanwhile. Its journal begins with zeros until it counts.
+  // SQLite may have started using this side file meanwhile. A journal starts with zeros until it is valid.
   if (isSideFile && (isSqlites(copy) || (copied === 'changing' && isZeros(bytesAt(copy, 8))))) return rmSync(target);
   if (copied === 'changing') report.losses.add(path, 'changing');
-  // A log that its program begins later does not fit this copy.
+  // A log that the program starts later would not match this copy.
   if (isEncrypted(copy)) for (const side of LOGS) tree.sideFiles.add(`${path}${side}`);
 }
 
-/** Whether a file that is named like one of SQLite's beside a database is one. Any other is copied as it is. */
+/** Whether a file named like a SQLite side file really is one. Any other file is copied normally. */
 function isSqlites(file: SourceFile): boolean {
   const side = SIDE_FILES.find((ending) => file.name.endsWith(ending)) ?? '-wal';
   return hasSideFile({ ...file, name: file.name.slice(0, -side.length) }, side);
 }
 
-/** A declared database is judged with the whole state. No other can fail a copy: it may be anybody's upload. */
+/**
+ * Declared databases are checked with the whole state. Any other database may be a user's upload, so it never fails the
+ * copy.
+ */
 async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string, isDeclared: boolean): Promise<void> {
   const { orders, report } = tree;
   const target = join(orders.to, path);

@@ -1,7 +1,7 @@
 export const LOSS_KINDS = ['odd-name', 'changing', 'unreadable', 'damaged'] as const;
 export type LossKind = (typeof LOSS_KINDS)[number];
 
-/** What a copy lacks of a file of its stores, or may hold wrongly. */
+/** The ways in which a file of a store can be missing from a copy, or wrong in it. */
 export const LOSSES: Readonly<Record<LossKind, string>> = {
   'odd-name': 'is left out: its name is not UTF-8',
   changing: 'kept changing while it was copied',
@@ -18,19 +18,19 @@ export const OMISSIONS = {
   setId: 'comes back without its setuid, setgid or sticky bit',
 } as const;
 
-/** The copy is exact, and a person should know this of it. */
+/** Warnings about a copy that is nevertheless exact. */
 export const WARNINGS = {
   doubtful: 'has content that Idunn’s SQLite cannot confirm; check it with the program’s own',
   damaged: 'is a SQLite file that was damaged before; it is copied as it is',
 } as const;
 
-/** So many paths are named for each kind of finding, each in so many characters. The others are counted. */
+/** Limits on the paths listed per kind of finding: their number and length. The rest are only counted. */
 const NAMED_LIMIT = 10;
 const PATH_CHARACTERS = 300;
 
 export interface CopyFinding<Kind> {
   readonly kind: Kind;
-  /** A path, followed by the words for the kind. */
+  /** A path, followed by the description of the kind. */
   readonly text: string;
 }
 
@@ -39,7 +39,7 @@ export class CopyFindings<Kind extends string = string> {
   readonly #kinds = new Map<Kind, { readonly named: string[]; count: number }>();
   readonly #words: Readonly<Record<Kind, string>> | undefined;
 
-  /** Without `words`, each kind is its own words. */
+  /** Without `words`, a kind is its own description. */
   constructor(words?: Readonly<Record<Kind, string>>) {
     this.#words = words;
   }
@@ -73,7 +73,7 @@ export interface CopyReport {
   readonly losses: CopyFindings<LossKind>;
   readonly omissions: CopyFindings;
   readonly warnings: CopyFindings;
-  /** Directories of databases that no file copy gets at one instant while their server runs. */
+  /** The data directories of database servers, which a file copy cannot snapshot while the server runs. */
   readonly servers: CopyFindings;
 }
 

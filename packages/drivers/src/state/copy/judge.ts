@@ -3,8 +3,8 @@ import { openDatabase } from '../../system/no-follow.ts';
 import { isEncrypted } from './sqlite-files.ts';
 
 /**
- * The one judge of a program's database file, which nobody writes. Backups, migrations and a region all ask it.
- * `isPlain`: Idunn keeps a table of its own in it, so random bytes are damage and no encryption.
+ * Checks a database file that no process is writing. Backups, migrations and regions all use it. `isPlain` means that
+ * Idunn keeps a table in the file, so random bytes are damage and not encryption.
  */
 export function judgeDatabase(file: string, depth: 'full' | 'quick' = 'full', isPlain = false): DatabaseVerdict {
   if (!isPlain && isEncrypted({ name: file, isForeign: false }))

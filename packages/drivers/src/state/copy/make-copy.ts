@@ -15,8 +15,8 @@ export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept'> {
 }
 
 /**
- * Has the state copied with the rights of the user that owns it. Root copies only what no user of the target can read:
- * before the first grant, and while the program is down. The directory above the copy is ours alone afterwards.
+ * Copies the state as the user that owns it. Root copies only what no user of the target can read: before the first
+ * grant, and while the program is down. Afterwards the copy's parent directory is private again.
  */
 export async function makeCopy(
   { state, launch, ...how }: CopyRequest,
@@ -28,7 +28,7 @@ export async function makeCopy(
   await makeDirectory(above);
   if (!hasOwnUser(launch)) return runCopier(orders, context);
   const { uid, gid } = await stat(state.root).catch(() => ({ uid: 0, gid: 0 }));
-  // The plan has no numbers of a dynamic user.
+  // The plan does not know a dynamic user's ids.
   const runs = chooseUser(launch, state, []) ?? { gid, stateGid: null };
   if (uid !== 0) {
     const as = { ...runs, uid };

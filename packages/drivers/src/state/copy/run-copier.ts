@@ -3,6 +3,6 @@ import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 
 const COPIER = new URL(import.meta.url.endsWith('.ts') ? './copier.ts' : './copier.js', import.meta.url);
 
-/** Has a state copied by a process of its own. */
+/** Copies a state in a separate process. */
 export const runCopier = (orders: CopyOrders, context: CopyContext): Promise<CopyAnswer> =>
   runProgram<CopyAnswer>(COPIER, orders, context);

@@ -3,11 +3,11 @@ import { basename, dirname, join } from 'node:path';
 
 interface Server {
   readonly name: string;
-  /** A file that it keeps in its data directory. Where it has one only while it runs, that one. */
+  /** A file in its data directory, preferably one that exists only while it runs. */
   readonly file: RegExp;
-  /** Must lie beside that file. */
+  /** A second file that must exist beside it. */
   readonly beside?: string;
-  /** What makes a copy of one instant. */
+  /** The tool that takes a consistent snapshot. */
   readonly tool?: string;
 }
 
@@ -26,10 +26,10 @@ const SERVERS: readonly Server[] = [
   { name: 'H2', file: /\.mv\.db$/ },
 ];
 
-/** The database server whose data directory holds this file, with the way to a true copy; `null` for other files. */
+/** If this file marks a database server's data directory, returns a warning with a remedy. Otherwise `null`. */
 export function serverOf(name: string, size: number): string | null {
   const own = basename(name);
-  // MongoDB empties its lock when it ends.
+  // MongoDB empties its lock file when it shuts down.
   if (own === 'mongod.lock' && size === 0) return null;
   const server = SERVERS.find(
     ({ file, beside }) => file.test(own) && (beside === undefined || existsSync(join(dirname(name), beside))),

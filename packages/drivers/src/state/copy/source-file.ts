@@ -3,13 +3,13 @@ import type { SyncPinned } from '@idunn/kernel/ownership';
 import { pinFile } from '../../system/no-follow.ts';
 import type { CopyOrders } from './copy-orders.ts';
 
-/** A file of a living state, whose program may put anything in its place. */
+/** A file of a live state. The program may replace it with anything at any time. */
 export interface SourceFile {
   /** Below a pinned directory. */
   readonly name: string;
-  /** Root reads it for a program with fewer rights, so SQLite, which opens by name, is not used on it. */
+  /** Root is reading it for a less privileged program, so SQLite, which opens files by name, must not be used on it. */
   readonly isForeign: boolean;
-  /** The users of that program. A hard link to a file of theirs shows root nothing that they could not read. */
+  /** That program's users. A hard link to one of their files is safe, because they can read it anyway. */
   readonly owners?: readonly number[];
 }
 
@@ -19,10 +19,13 @@ export const sourceAt = (name: string, { as, owners = [] }: CopyOrders): SourceF
   owners,
 });
 
-/** What SQLite keeps beside it. */
+/** A SQLite side file of this file. */
 export const beside = (file: SourceFile, ending: string): SourceFile => ({ ...file, name: `${file.name}${ending}` });
 
-/** `null` when it is not there. Throws for what is no plain file, and for a hard link that only root could read. */
+/**
+ * Returns `null` if the file is missing. Throws if it is not a regular file, or is a hard link that only root could
+ * read.
+ */
 export function pinSource({ name, isForeign, owners = [] }: SourceFile): SyncPinned | null {
   const file = pinFile(name);
   if (file === null || !isForeign || file.status.nlink <= 1 || owners.includes(file.status.uid)) return file;

@@ -3,7 +3,10 @@ import { closeSync, ftruncateSync, openSync, readSync, type Stats, writeSync } f
 const BLOCK_BYTES = 4_096;
 const READ_BYTES = 1_048_576;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
-/** Holes are read and packed as zeros. A file with more of them than a backup has time for counts as full. */
+/**
+ * Holes are read and packed as zeros. A file with more holes than this counts at its full size, because packing it
+ * would take too long.
+ */
 const HOLES_LIMIT_BYTES = 2 ** 40;
 
 const holesOf = ({ size, blocks }: Stats): number => size - blocks * 512;
@@ -14,7 +17,7 @@ export const isSparse = (status: Stats): boolean => holesOf(status) >= BLOCK_BYT
 export const roomOf = (status: Stats): number =>
   isSparse(status) && holesOf(status) <= HOLES_LIMIT_BYTES ? status.blocks * 512 : status.size;
 
-/** Of bytes that begin at a block, so many would be holes. */
+/** How many of these block-aligned bytes would become holes. */
 export function holesIn(bytes: Uint8Array): number {
   let holes = 0;
   for (let at = 0; at + BLOCK_BYTES <= bytes.length; at += BLOCK_BYTES) {

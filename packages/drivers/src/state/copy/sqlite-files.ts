@@ -8,18 +8,20 @@ import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 const DATABASE_MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 const LOG_MAGIC = Buffer.from('377f06', 'hex');
-/** The version of the index's format, in the machine's byte order. */
+/** The WAL index's format version, in native byte order. */
 const INDEX_MAGIC = Buffer.from(Uint32Array.of(3_007_000).buffer);
-/** The side files that may hold a part of the database. An index holds none. */
+/** The side files that may hold data of the database. The `-shm` index holds none. */
 export const LOGS = ['-wal', '-journal'] as const;
 /** SQLite cannot use a file whose journal would have a longer name than a file system allows. */
 const NAME_LIMIT_BYTES = 255 - '-journal'.length;
-/** Encryption is looked for in so many samples, one every `stepBytes`. The first 128 bytes may be left plain. */
+/**
+ * The samples used to detect encryption: `count` of them, one every `stepBytes`. The first 128 bytes may be plain text.
+ */
 const SAMPLES = { count: 16, stepBytes: 4_096, fromByte: 128, bytes: 384 } as const;
-/** Of 384 random bytes about 199 differ, and never so few. */
+/** 384 random bytes have about 199 distinct values, and practically never this few. */
 const LEAST_DISTINCT_BYTES = 150;
 
-/** `null` when the file is not there. What lies past its end reads as zeros. */
+/** Returns `null` if the file is missing. Bytes past its end read as zeros. */
 export function bytesAt(from: SourceFile, length: number, position = 0): Buffer | null {
   using file = pinSource(from);
   if (file === null) return null;
@@ -36,22 +38,22 @@ export function bytesAt(from: SourceFile, length: number, position = 0): Buffer 
 const begins = (file: SourceFile, magic: Buffer): boolean => bytesAt(file, magic.length)?.equals(magic) === true;
 export const isZeros = (bytes: Buffer | null): boolean => bytes?.every((byte) => byte === 0) === true;
 
-/** A file of any name may be a database: its first bytes tell, or the log or journal beside an encrypted one. */
+/** Detects a database of any name by its header or, if it is encrypted, by a log or journal beside it. */
 export function isDatabase(file: SourceFile): boolean {
   if (Buffer.byteLength(basename(file.name)) > NAME_LIMIT_BYTES) return false;
   const statusOf = (side: string) => lstatSync(`${file.name}${side}`, { throwIfNoEntry: false });
   const hasLog = (): boolean => LOGS.some((side) => statusOf(side) !== undefined);
   if (!begins(file, DATABASE_MAGIC) && !(isEncrypted(file) && hasLog())) return false;
-  // SQLite cannot use a file beside which a directory or a link has the name of its log.
+  // SQLite cannot use a database if a directory or link has the name of one of its side files.
   return SIDE_FILES.every((side) => statusOf(side)?.isFile() !== false);
 }
 
-/** Whether the file of that name beside a database is there, and empty or begins as SQLite's do while they count. */
+/** Whether a database's side file exists, and is empty or starts with SQLite's magic number. */
 export function hasSideFile(database: SourceFile, side: (typeof SIDE_FILES)[number]): boolean {
   const file = beside(database, side);
   using pinned = pinSource(file);
   if (pinned === null) return false;
-  // SQLite cuts a new index to three bytes before it fills it.
+  // SQLite truncates a new index to three bytes before filling it.
   if (pinned.status.size === 0 || (side === '-shm' && pinned.status.size === 3)) return true;
   return begins(file, { '-wal': LOG_MAGIC, '-shm': INDEX_MAGIC, '-journal': JOURNAL_MAGIC }[side]);
 }
@@ -59,22 +61,22 @@ export function hasSideFile(database: SourceFile, side: (typeof SIDE_FILES)[numb
 /** Whether the header of a plain database says that it is in WAL mode. */
 export const isLogged = (file: SourceFile): boolean => bytesAt(file, 1, 18)?.[0] === 2;
 
-/** Its pages may be under way into the database; its first bytes are zeroed or gone after the commit. */
+/** Whether a journal is hot, so that the database may be half written. A commit zeroes or deletes its header. */
 export const isHot = (journal: SourceFile): boolean => begins(journal, JOURNAL_MAGIC);
 
 /**
- * SQLCipher and its kin write whole pages of random bytes. A plain database whose header was overwritten still has
- * the pages of its first tables, which are mostly empty or text.
+ * SQLCipher and similar tools write pages of random-looking bytes. A plain database with an overwritten header still
+ * has its first tables' pages, which are mostly zeros or text.
  */
 export function isEncrypted(file: SourceFile): boolean {
   const size = lstatSync(file.name, { throwIfNoEntry: false })?.size ?? 0;
   if (size === 0 || size % 512 !== 0) return false;
-  // A header that is left plain says how many bytes of each page the cipher reserves.
+  // An unencrypted header says how many bytes of each page are reserved. A cipher always reserves some.
   if (begins(file, DATABASE_MAGIC) && bytesAt(file, 1, 20)?.[0] === 0) return false;
   return Array.from({ length: SAMPLES.count }).every((_, index) => {
     const sample =
       bytesAt(file, SAMPLES.bytes, Math.max(SAMPLES.fromByte, index * SAMPLES.stepBytes)) ?? Buffer.alloc(0);
-    // Later pages may be set aside and not written yet. The first table's never is.
+    // Later pages may be allocated but unwritten. The first table's page is always written.
     const mayBeBlank = index > 1 || index * SAMPLES.stepBytes >= size;
     return new Set(sample).size >= LEAST_DISTINCT_BYTES || (mayBeBlank && isZeros(sample));
   });

@@ -1,5 +1,5 @@
 import type { StateStore } from '@idunn/release';
 
-/** The stores that lie inside no other. A database in a store of files is copied and moved with that store. */
+/** The stores that are not nested in another. A database inside a file store is copied and moved with that store. */
 export const outermost = (stores: readonly StateStore[]): readonly StateStore[] =>
   stores.filter(({ path }) => !stores.some((other) => path.startsWith(`${other.path}/`)));

@@ -3,20 +3,20 @@ import { readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 
-/** Entries of one `files` store. */
+/** The limit on entries in one `files` store. */
 const ENTRIES_LIMIT = 1_000_000;
 
 export interface WalkedEntry {
-  /** Below its pinned directory, until the walk goes on. */
+  /** A path through the pinned directory, valid until the walk continues. */
   readonly name: string;
-  /** From the top. */
+  /** Relative to the top. */
   readonly path: string;
   readonly status: Stats;
 }
 
 /**
- * Every entry, parents first, in the order of the names. A directory is read through its own descriptor, so no link
- * takes its place. `onOddName` hears of names that are not UTF-8, which are passed over.
+ * Yields every entry, parents first, sorted by name. Each directory is read through its descriptor, so it cannot be
+ * swapped for a link. Names that are not UTF-8 are skipped and reported to `onOddName`.
  */
 export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Generator<WalkedEntry> {
   let entries = 0;
@@ -47,7 +47,7 @@ function namesOf({ path }: SyncPinned): readonly Buffer[] {
   }
 }
 
-/** The same error, with the real path in the place of the descriptor that it was reached through. */
+/** Replaces the `/proc/self/fd` path in an error's message with the real path. */
 export function about(path: string, error: unknown): unknown {
   if (error instanceof Error) error.message = error.message.replace(/'\/proc\/self\/fd\/[^']*'/, () => `'${path}'`);
   return error;

@@ -4,7 +4,7 @@ import type { BackupDriver } from '../backups/driver.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { MigrationTasks } from './tasks.ts';
 
-/** What rehearsing a change and making it both need. */
+/** The dependencies shared by rehearsing and running a migration. */
 export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly programs: MigrationTasks;
   readonly backup: BackupDriver;

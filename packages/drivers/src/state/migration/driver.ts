@@ -25,7 +25,7 @@ export class Migrations implements MigrationPort {
   readonly #grants: GrantStore;
   readonly #swept: Promise<unknown>;
   readonly #turns = new Turns();
-  /** By grant, what ends the call that is under way. */
+  /** The abort controller of each running call, by grant. */
   readonly #busy = new Map<string, AbortController>();
 
   constructor(options: MigrationDriverOptions) {
@@ -65,7 +65,7 @@ export class Migrations implements MigrationPort {
         ({ manifest }) => manifest.warnings ?? [],
         () => [],
       );
-      // No backup copies a state that is half migrated.
+      // Run in the state's turn, so that no backup copies a half-migrated state.
       return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
     });
   }
@@ -110,7 +110,7 @@ export class Migrations implements MigrationPort {
     const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
       if (steps.value.count === 0) return warned(await steps.value.run(signal));
-      // A migration may need its database for itself, as to change the page size.
+      // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
@@ -129,13 +129,16 @@ export class Migrations implements MigrationPort {
     const { end } = this.#grants.read(grant);
     if (end !== null) return ok(end);
     const output = await this.#deps.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
-    // Without a program nothing was begun that could be half done.
+    // Without a program to run, nothing can be half done.
     const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
     const detail = isIdle ? 'the service migrates by itself' : `the daemon ended while the migration ran${output}`;
     return this.#close(grant, { outcome: isIdle ? 'succeeded' : 'interrupted', tookMs: 0, detail });
   }
 
-  /** Records the end, once no process is left and no exchange is half done. A fresh root ends as its exchange did. */
+  /**
+   * Records the result once no process is left and no swap is half done. For a fresh state root, the swap decides the
+   * result.
+   */
   async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
     const { programs, lease } = this.#deps;
     const left = await programs.end(grant.id);
@@ -144,9 +147,9 @@ export class Migrations implements MigrationPort {
     if (!aside.ok) return aside;
     const state = stateOf(grant.plan);
     const user = await programs.userOf(grant.plan);
-    // Ends the release: a candidate with a user of its own reads a database only while somebody has it open.
+    // Reopen the databases: a candidate with its own user can read one only while another process has it open.
     await lease.prepare(state);
-    // A state that cannot be closed now is closed before the next start.
+    // If closing fails now, it happens before the next start.
     if (user.ok && user.value !== null) await closeState(state, user.value);
     const detail = `the old stores are in ${aside.value}`;
     const end = aside.value === null ? known : { ...known, outcome: 'succeeded' as const, detail };

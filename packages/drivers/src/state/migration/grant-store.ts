@@ -21,7 +21,7 @@ const useSchema = z.object({
     .nullable(),
 });
 
-/** What became of a grant. */
+/** How far a grant has been used. */
 export interface GrantUse {
   readonly backup: MigrationBackup | null;
   readonly status: 'open' | 'spent' | 'void';
@@ -31,8 +31,8 @@ export interface GrantUse {
 const FILE_LIMIT_BYTES = 1_048_576;
 
 /**
- * One file for each target, about its newest grant; an older grant is void by its epoch. Only the daemon that holds the
- * fleet's lock writes here, and it takes the calls for one target in turns.
+ * One file per target, for its newest grant; older grants are void by their epoch. Only the daemon that holds the
+ * fleet's lock writes here, and it serializes the calls for a target.
  */
 export class GrantStore {
   readonly #directory: string;
@@ -41,7 +41,7 @@ export class GrantStore {
     this.#directory = directory;
   }
 
-  /** Throws for a file that cannot be read: the grant may be spent (I10). */
+  /** Throws if the file is unreadable, because the grant may be spent (I10). */
   read({ id, plan }: MigrationGrant): GrantUse {
     const text = readPlainFileSync(grantFile(this.#directory, plan.target), { limitBytes: FILE_LIMIT_BYTES });
     const use = text === null ? null : useSchema.parse(JSON.parse(text.toString('utf8')));

@@ -13,7 +13,7 @@ import { unpackedIn } from '../backups/verify.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores } from './stores.ts';
 
-/** Of the copy's lease rows. */
+/** The epoch for the copy's lease rows. */
 const EPOCH = 1;
 
 const MEND_COMMAND =
@@ -21,8 +21,8 @@ const MEND_COMMAND =
   '[release_command] out and run the command by idunn exec.';
 
 /**
- * Takes a backup, unpacks it as the way back would, migrates that copy and starts a gated program on it. The expected
- * gap is the time of the parts that will lie between fence and grant.
+ * Takes a backup, unpacks it as a restore would, migrates that copy, and starts a gated program on it. The expected gap
+ * is the time of the steps that will run between fence and grant.
  */
 export async function rehearseChange(
   deps: MigrationDeps,
@@ -47,7 +47,7 @@ export async function rehearseChange(
     const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
     const taken = await timed(() => backUpFor(backup, { plan, from, keepsSchema: false }, order, signal));
     if (!taken.ok) return taken;
-    // The row of a state that nobody wrote may say the schema of an earlier candidate.
+    // Accept the backup's schema: the row of a never-written state may name an earlier candidate's.
     const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
     const unpacked = await backup.unpack({ id, plan: accepting, file: taken.value.file }, signal);
     if (!unpacked.ok) return unpacked;

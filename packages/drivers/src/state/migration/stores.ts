@@ -18,7 +18,7 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { MigrationDeps } from './deps.ts';
 
-/** Why the lease does not name nobody under this epoch; `null` if it does. */
+/** Why the state is not fenced at this epoch; `null` if the lease has this epoch and no holder. */
 export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
   const rows = await lease.read(state);
   if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
@@ -35,7 +35,7 @@ interface MigratedStores {
   readonly wasSound: boolean;
 }
 
-/** What a migration's program has broken in the stores, or else the warnings of their databases. */
+/** Checks the stores after a migration. Returns what is broken, or else the databases' warnings. */
 export async function checkStores(
   lease: SqliteLease,
   state: StateContract,
@@ -49,7 +49,7 @@ export async function checkStores(
   return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
 }
 
-/** `null` if the lease is as it was, and the stores are durable then. */
+/** Checks that the lease is unchanged, and syncs the stores. Returns the problem, or `null`. */
 async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
   const { root, stores } = state;
   const unfenced = await whyNotFenced(lease, state, epoch);
@@ -64,7 +64,7 @@ async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: numb
   return null;
 }
 
-/** Exchanges the stores for empty ones, by the renames of a restore. Answers why not. */
+/** Swaps the stores for empty ones, with the same renames as a restore. Returns the reason for a failure, or `null`. */
 export async function setAside(
   { lease, backup: { scratch } }: MigrationDeps,
   grant: MigrationGrant,
@@ -91,7 +91,7 @@ export async function setAside(
   return exchanged.ok ? null : exchanged.refusal.reason;
 }
 
-/** Finishes an exchange that has begun. Answers where the old stores are; `null` if they are still in their place. */
+/** Finishes a swap that has begun. Returns where the old stores are, or `null` if they were not moved. */
 export async function finishAside(lease: SqliteLease, { id, plan }: MigrationGrant): Promise<Outcome<string | null>> {
   const state = stateOf(plan);
   const finished = await lease.finishExchange(state, { id, keepsOld: true });

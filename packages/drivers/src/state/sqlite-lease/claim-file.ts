@@ -41,12 +41,12 @@ const claimSchema = z.strictObject({
   target: z.string().min(1),
   stateId: z.string().min(1),
   highestEpoch: z.int().nonnegative(),
-  /** The databases with a lease row when the claim was written: none of them may silently begin anew (F20). */
+  /** The databases that had a lease row when the claim was written. None of them may be silently recreated (F20). */
   stores: z.array(z.string()),
 });
 type ClaimFile = Readonly<z.infer<typeof claimSchema>>;
 
-/** The claim as it lies beside the state, where a program may have put anything in its place. */
+/** Reads the claim file as untrusted input, because a program may have replaced it. */
 export function readClaimFile(root: string): Evidence<ClaimFile> {
   let bytes: Buffer | null;
   try {
@@ -70,8 +70,8 @@ export function readOwnerClaim(root: string): Evidence<OwnerClaim> {
 }
 
 /**
- * The nearest directory above a state root that a claim makes a state of its own, whichever fleet wrote it; `null` when
- * there is none. A claim that cannot be looked for counts as there (I10).
+ * The nearest ancestor of a state root that any fleet has claimed as a state, or `null`. An unreadable claim counts as
+ * present (I10).
  */
 export function claimedAbove(root: string): string | null {
   for (let at = realpathSync(root); at !== dirname(at); ) {
@@ -83,9 +83,9 @@ export function claimedAbove(root: string): string | null {
 }
 
 /**
- * Replaces the claim atomically and durably; one of another owner that came since `over` was read stays. Where none
- * lies, of several that come at once one is made: nothing but it stands between fleets whose rows lie in different
- * places (I1).
+ * Replaces the claim atomically and durably, unless another owner wrote one since `over` was read. Of several
+ * concurrent first claims, only one succeeds. That alone separates fleets whose lease rows are in different places
+ * (I1).
  */
 export function writeOwnerClaim(state: StateContract, claim: OwnerClaim, over: OwnerClaim | null): Outcome<'written'> {
   const file = join(state.root, CLAIM_FILE);
@@ -114,7 +114,7 @@ export function writeOwnerClaim(state: StateContract, claim: OwnerClaim, over: O
   return ok('written');
 }
 
-/** For a state that came from another machine. The next handover writes this fleet's own. */
+/** Deletes the claim of a state that came from another machine. The next handover writes this fleet's. */
 export const dropOwnerClaim = (root: string): void => rmSync(join(root, CLAIM_FILE), { force: true });
 
 const isOwn = (one: OwnerClaim, other: OwnerClaim): boolean => one.fleet === other.fleet && one.target === other.target;
@@ -128,7 +128,7 @@ const foreign = ({ fleet, target }: OwnerClaim): Outcome<never> =>
 const notWritten = (file: string, because: string): Outcome<never> =>
   refused(refusal('claim-not-written', `The owner claim ${file} cannot be written: ${because}.`));
 
-/** Each fleet has a draft of its own. One that a crash has left may be the claim itself under a second name. */
+/** Each fleet has its own draft. Unlink it first: a draft left by a crash may be a hard link to the claim itself. */
 export function writeDraft(draft: string, text: string): void {
   try {
     unlinkSync(draft);

@@ -5,28 +5,28 @@ import type { StateContract } from '@idunn/release';
 import type { ExchangeRequest, FinishRequest } from './exchange.ts';
 import { WorkerLink, type WorkerMethod } from './worker-link.ts';
 
-/** Threads at most; states on further disks share. */
+/** The limit on threads. States on further disks share them. */
 const WORKER_LIMIT = 8;
-/** A disk that has not answered a reading by then cannot be read (I10). */
+/** A read that takes longer than this returns unknown (I10). */
 const READ_LIMIT_MS = 5_000;
-/** State roots whose disk is remembered. */
+/** The limit on state roots whose device is cached. */
 const REMEMBERED_ROOTS = 10_000;
 
 /** The lease port on SQLite in WAL mode. */
 export interface SqliteLease extends Required<LeasePort> {
-  /** The steps of `exchange.ts`, in the disk's thread: no reading opens a store between two renames. */
+  /** Runs the steps of `exchange.ts` in the disk's thread, so that no read opens a store between two renames. */
   exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;
   /**
-   * Closes the connections to one state, so that the daemon holds none of its files open.
-   * Until the next `prepare` or `swap`, a reading closes them again.
+   * Closes the connections to one state, so that the daemon has none of its files open. Until the next `prepare` or
+   * `swap`, each read closes its connections too.
    */
   release(state: StateContract): Promise<void>;
   /** Closes the connections and ends the threads. */
   close(): Promise<void>;
 }
 
-/** The program of the thread, and the timers that limit a reading. Tests bring their own. */
+/** The worker's script and the timers for read timeouts. Tests replace them. */
 interface Deps {
   readonly worker: URL;
   readonly timers: Timers;
@@ -37,9 +37,8 @@ const MEANS: Deps = {
 };
 
 /**
- * Makes the driver. The work is done in one thread for each disk (by device), so that a disk that hangs delays
- * neither the main loop nor a state on another disk. A reading that such a disk owes is unknown after a limit, and so
- * is every further one at once, until the disk has answered it.
+ * Creates the driver. Each disk has its own thread, so a hung disk delays neither the main loop nor states on other
+ * disks. A read on such a disk returns unknown after a timeout, and later reads do so at once until the disk responds.
  */
 export const createSqliteLease = (deps: Partial<Deps> = {}): SqliteLease => new ThreadedLease({ ...MEANS, ...deps });
 
@@ -129,7 +128,7 @@ class ThreadedLease implements SqliteLease {
 
   async #call<T>(method: WorkerMethod, state: StateContract, ...more: readonly unknown[]): Promise<T> {
     const link = await this.#linkOf(state.root);
-    // The worker runs the same port: what it answers is what the method's type says.
+    // The cast is safe: the worker implements the same port.
     return (await link.call(method, state, ...more)) as T;
   }
 
@@ -137,7 +136,7 @@ class ThreadedLease implements SqliteLease {
     return this.#linkFor(this.#devices.get(root) ?? (await this.#lookUp(root)));
   }
 
-  /** Remembered: it only chooses the thread, and a swap has no time to ask again. */
+  /** Cached, because it only selects the thread and a swap must not wait for a `stat`. */
   async #lookUp(root: string): Promise<number> {
     const device = await deviceOf(root);
     if (this.#devices.size >= REMEMBERED_ROOTS) this.#devices.clear();
@@ -159,7 +158,7 @@ class ThreadedLease implements SqliteLease {
   }
 }
 
-/** A root that is not there is judged in any thread. */
+/** A missing root may go to any thread. */
 async function deviceOf(root: string): Promise<number> {
   try {
     return (await stat(root)).dev;

@@ -28,13 +28,13 @@ export interface ExchangeRequest {
   readonly id: string;
   readonly claim: OwnerClaim;
   readonly over: OwnerClaim | null;
-  /** The old stores stay, in `replacedIn`, because no backup holds all of them. */
+  /** Keep the old stores in `replacedIn`, because no backup holds all of them. */
   readonly keepsOld: boolean;
 }
 
 export type FinishRequest = Pick<ExchangeRequest, 'id' | 'keepsOld'>;
 
-/** Called after each rename. A test dies in it. */
+/** Called after each rename, so that tests can inject a crash. */
 export type AfterRename = () => void;
 
 export const isThere = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
@@ -45,7 +45,7 @@ export const replacedIn = ({ root }: StateContract, id: string): string => join(
 
 const idIn = (file: string): string | null => readPlainFileSync(file, { limitBytes: 1_024 })?.toString('utf8') ?? null;
 
-/** Finishes an exchange that has begun, if one has. Answers whether the state is the one that this request brings. */
+/** Finishes a swap if one has begun. Returns whether the state now comes from this request. */
 export function finishExchange(state: StateContract, request: FinishRequest, after?: AfterRename): Outcome<boolean> {
   try {
     if (isRestoring(state)) finish(state, request, after);
@@ -86,7 +86,7 @@ function finish(state: StateContract, request: FinishRequest, after?: AfterRenam
   for (const path of pathsOf(state)) move(inWork('placing'), root, path, rename);
   const id = idIn(inWork('id'));
   if (id !== null) {
-    // The records of another restore may be lost, and nothing is known of its backup.
+    // Keep the old stores of another restore, because nothing is known about its backup.
     const keeps = request.keepsOld || id !== request.id;
     if (keeps && isThere(inWork('old')) && readdirSync(inWork('old')).length > 0) {
       rename(inWork('old'), replacedIn(state, id));
@@ -97,18 +97,18 @@ function finish(state: StateContract, request: FinishRequest, after?: AfterRenam
   rename(join(root, RESTORING), join(root, INCOMING));
 }
 
-/** Everything that moves, from the state root. */
+/** The paths that move, relative to the state root. */
 const pathsOf = ({ stores, lease }: StateContract): readonly string[] =>
   [...outermost(stores), ...(lease === 'file' ? [LEASE_FILE] : [])].flatMap(({ kind, path }) =>
     kind === 'files' ? [path] : ['', ...SIDE_FILES].map((side) => `${path}${side}`),
   );
 
-/** Moves one store, if it is there, through no symbolic link. */
+/** Moves one store if it exists, without following symbolic links. */
 function move(from: string, to: string, path: string, rename: (from: string, to: string) => void): void {
   using source = pinDirectory(from, dirname(path));
   using store = source === null ? null : pinSync(`${source.path}/${basename(path)}`);
   if (source === null || store === null) return;
-  // A directory changes its parent only if it may be written.
+  // Moving a directory to another parent requires write permission on it.
   if (store.status.isDirectory()) chmodSync(store.path, store.status.mode | 0o700);
   using destination = pinDirectory(to, dirname(path), makeDirectory);
   if (destination === null) throw new Error(`the directory of ${path} has gone`);

@@ -6,9 +6,8 @@ import { isRestoring } from './exchange.ts';
 import { inspectDirectory, inspectStore } from './store-file.ts';
 
 /**
- * Looks at every store of a state, and answers the ids of the databases with a lease row whose file is there. Refused
- * during a restore, and when a store is unfit, bears a name of Idunn's own, or carried a row before and is missing.
- * Nothing is made.
+ * Checks every store, and returns the ids of the existing databases that carry the lease row. Refuses during a restore,
+ * or if a store is unfit, has a reserved name, or had a row and is missing. Creates nothing.
  */
 export function inspectState(state: StateContract): Outcome<ReadonlySet<string>> {
   if (isRestoring(state))

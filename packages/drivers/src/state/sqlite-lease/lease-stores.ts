@@ -41,20 +41,20 @@ import { createStoreFile, inspectRoot, type Owner } from './store-file.ts';
 import { WarmConnections } from './warm-connections.ts';
 import { writersOf } from './write-lock.ts';
 
-/** How long `prepare`, `read` and `writeNonce` try for a database that others use. */
+/** How long `prepare`, `read` and `writeNonce` retry a busy database. */
 const PATIENCE_MS = 2_000;
-/** For so long the lock is asked for without a pause; afterwards once in a millisecond. */
+/** The lock is retried without a pause for this long, and then once per millisecond. */
 const EAGER_MS = 200;
 const PAUSE_MS = 1;
 
-/** One step of a swap: rows at `start` become `next`, rows in `pass` are further on already. */
+/** One step of a swap: rows at `start` become `next`. Rows at a position in `pass` are already further on. */
 interface Step {
   readonly start: SwapPosition;
   readonly pass: readonly SwapPosition[];
   readonly next: NextRow;
 }
 
-/** Thrown within: the deadline passed while somebody held the store. */
+/** Thrown internally when the deadline passes while another process holds the store's lock. */
 class Busy extends Error {
   readonly store: string;
   constructor(store: string) {
@@ -90,7 +90,7 @@ export class LeaseStores implements LeasePort {
     if (!there.ok) return there;
     return this.#attempt(state, async () => {
       const rows: Record<string, LeaseRow> = {};
-      // Existing rows first: a store that joins the state takes over the row of the others.
+      // Existing stores first, so that a new store copies its row from them.
       for (const store of leaseCarriers(state).toSorted(
         (a, b) => Number(there.value.has(b.id)) - Number(there.value.has(a.id)),
       )) {
@@ -98,7 +98,7 @@ export class LeaseStores implements LeasePort {
         if (!row.ok) return row;
         rows[store.id] = row.value;
       }
-      // On a full disk the program still starts, and a later look writes the marker.
+      // Ignore a failure: on a full disk the program still starts, and a later check writes the marker.
       markState(state, 'update');
       return ok(await this.#takeOver(state, rows));
     });
@@ -218,10 +218,7 @@ export class LeaseStores implements LeasePort {
     this.#warm.close();
   }
 
-  /**
-   * First all are revoked under their locks together, the last commit being the fence; only then each is granted
-   * (I1).
-   */
+  /** First revokes all rows while holding all locks; the last commit is the fence. Only then grants each row (I1). */
   async #moveSeveral(
     stores: readonly StateStore[],
     state: StateContract,
@@ -239,7 +236,8 @@ export class LeaseStores implements LeasePort {
   }
 
   /**
-   * One step for the rows of all these stores, under their locks. False, and nothing written, when one is elsewhere.
+   * Applies one step to the rows of these stores under their locks. Returns false and writes nothing if a row is at an
+   * unexpected position.
    */
   #move(
     stores: readonly StateStore[],
@@ -303,8 +301,7 @@ export class LeaseStores implements LeasePort {
   }
 
   /**
-   * A program that begins, or ceases, to compare rows has its row elsewhere from now on. Who held the state there holds
-   * it here (I1), and the epoch goes on.
+   * Copies the row after a program switched between lease rows and a lease file. The holder and epoch carry over (I1).
    */
   async #takeOver(state: StateContract, rows: LeaseRows): Promise<LeaseRows> {
     const left = await this.#rowLeft(state);
@@ -316,7 +313,7 @@ export class LeaseStores implements LeasePort {
     return Object.fromEntries(Object.entries(rows).map(([id, row]) => [id, { ...row, ...pick(left) }]));
   }
 
-  /** The newest row that the claim says lies where this state's rows do not. */
+  /** The newest row in the databases that carried the lease before, according to the claim. */
   async #rowLeft(state: StateContract): Promise<LeaseRow | null> {
     const claim = readClaimFile(state.root);
     const former = claim.kind === 'seen' ? formerCarriers(state, claim.value.stores) : [];
@@ -331,8 +328,8 @@ export class LeaseStores implements LeasePort {
   }
 
   /**
-   * Runs `act` under the write locks of all the stores at once and commits. While one cannot be had none is kept, so
-   * that two who want several never wait for each other.
+   * Runs `act` under the write locks of all the stores and commits. If one lock is busy, it releases all, which
+   * prevents a deadlock.
    */
   async #locked<T>(
     stores: readonly StateStore[],
@@ -400,7 +397,7 @@ export class LeaseStores implements LeasePort {
   }
 }
 
-/** The stores were copied each by itself, so their rows may differ. */
+/** The stores were copied separately, so their rows may differ. */
 function adoptRows(state: StateContract, connections: readonly LeaseConnection[], least: number): readonly LeaseRow[] {
   const found = connections.map((connection) => connection.row());
   const epoch = Math.max(
@@ -426,7 +423,7 @@ function heldBy(state: StateContract, id: string): Refusal {
   return refusal('store-busy', why, { detail: { heldBy: [...pids] } });
 }
 
-/** F20: bindings of one fleet are held against each other at planning; the claims on disk tell of other fleets. */
+/** Planning compares the bindings of one fleet. The claims on disk reveal overlaps with other fleets (F20). */
 const overlapping = (state: StateContract, above: string): Outcome<never> =>
   refused(refusal('state-roots-overlap', `The state root ${state.root} lies inside ${above}, which is claimed.`));
 

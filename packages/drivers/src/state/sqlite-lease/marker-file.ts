@@ -10,11 +10,11 @@ export const MARKER_FILE = `${OWN_FILES}state.json`;
 const LARGEST_MARKER_BYTES = 1_048_576;
 
 const storeNoteSchema = z.object({
-  /** Of a store of files: which directory it was, whether that was a mount point, and some names in it. */
+  /** For a file store: the directory's identity, whether it was a mount point, and a few names in it. */
   directory: z.exactOptional(
     z.object({ identity: z.string(), isMount: z.boolean(), names: z.array(z.string().regex(/^[^/\0]+$/)) }),
   ),
-  /** Of a database: which file it was. */
+  /** For a database: the file's identity. */
   file: z.exactOptional(z.string()),
 });
 export type StoreNote = z.infer<typeof storeNoteSchema>;
@@ -24,7 +24,10 @@ const markerSchema = z.object({
   id: z.string().regex(/^[\w-]{1,64}$/),
   /** The stores that had content, by their path. */
   stores: z.record(z.string(), storeNoteSchema),
-  /** The root directory and the claim's epoch of the program that runs. Another start, or a copy, has others. */
+  /**
+   * The root directory's identity and the claim's epoch while the program runs. Both differ for another start or a
+   * copy.
+   */
   run: z.exactOptional(z.string()),
 });
 export type StateMarker = z.infer<typeof markerSchema>;
@@ -39,7 +42,7 @@ export function readMarker(root: string): StateMarker | null {
   }
 }
 
-/** Atomic and durable. Answers the id, which is a new one for `null`. */
+/** Writes the marker atomically and durably. Returns its id, which is new if `known` is `null`. */
 export function writeMarker(root: string, known: string | null, stores: StateMarker['stores'], run?: string): string {
   const id = known ?? `state-${randomUUID().replaceAll('-', '').slice(0, 16)}`;
   const file = join(root, MARKER_FILE);
@@ -50,7 +53,7 @@ export function writeMarker(root: string, known: string | null, stores: StateMar
   return id;
 }
 
-/** For stores that Idunn itself has exchanged. */
+/** Clears the marker's notes after Idunn itself has swapped the stores. */
 export function forgetStores(root: string): void {
   const marker = readMarker(root);
   if (marker !== null) writeMarker(root, marker.id, {});

@@ -1,4 +1,4 @@
-/** One line of /proc/self/mountinfo, as far as it bears on a store. */
+/** The fields of a /proc/self/mountinfo line that matter for a store. */
 export interface Mount {
   readonly point: string;
   readonly kind: string;
@@ -6,7 +6,7 @@ export interface Mount {
   readonly layers: readonly string[];
 }
 
-/** Takes a mountinfo text apart; octal escapes of paths are undone. */
+/** Parses mountinfo, and decodes the octal escapes in paths. */
 export function parseMounts(mountinfo: string): readonly Mount[] {
   return mountinfo.split('\n').flatMap((line) => {
     const [left = '', right = ''] = line.split(' - ');
@@ -34,8 +34,8 @@ const unescape = (path: string): string =>
   path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 
 /**
- * Why a store at this real path may have a second face; `null` when it has one only (both sides need the same
- * database).
+ * Why two processes could see different files at this real path, or `null`. Idunn and the program must share one
+ * database.
  */
 export function secondFace(path: string, mounts: readonly Mount[]): string | null {
   if (mounts.some((mount) => mount.point === path)) return 'it is a mount point of its own';

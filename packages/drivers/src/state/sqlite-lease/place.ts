@@ -1,8 +1,8 @@
 import type { LeaseRow, SwapRequest } from '@idunn/authority';
 
 /**
- * Where one store's row stands on the way of a swap. `revoked` is the step between with several stores: the new epoch,
- * naming nobody.
+ * The position of one store's row during a swap. With several stores, `revoked` is the intermediate step: the new epoch
+ * without a holder.
  */
 export type SwapPosition = 'from' | 'revoked' | 'to' | 'elsewhere';
 

@@ -20,7 +20,7 @@ interface LastLook {
   readonly isSettled: boolean;
 }
 
-/** Looks at state roots. One that has not changed costs a `stat` for itself, its marker and each store. */
+/** Inspects state roots. An unchanged one costs one `stat` each for the root, the marker and every store. */
 export class StateLooks {
   readonly #last = new Map<string, LastLook>();
 
@@ -33,7 +33,8 @@ export class StateLooks {
       if (isRestoring(state)) return unknown(RESTORING);
       const { sight } = survey(state);
       if (this.#last.size >= REMEMBERED_ROOTS) this.#last.clear();
-      // File times are coarse, so a change just after the first look may leave the print as it is.
+      // File times are coarse, so a change just after the first check may not alter the fingerprint. Trust it from the
+      // second check on.
       this.#last.set(state.root, { print, sight, isSettled: last?.print === print && sight.lacks.length === 0 });
       return seen(sight);
     } catch (error) {
@@ -42,7 +43,10 @@ export class StateLooks {
   }
 }
 
-/** Changes with whatever bears on a sight, and not with a write to a database. `null`: the root is missing. */
+/**
+ * A fingerprint that changes with anything relevant to the result, but not with database writes. `null` if the root is
+ * missing.
+ */
 function printOf({ root, stores }: StateContract): string | null {
   const top = statSync(root, { bigint: true, throwIfNoEntry: false });
   if (top?.isDirectory() !== true) return null;
@@ -61,7 +65,7 @@ function printOf({ root, stores }: StateContract): string | null {
 
 interface Survey {
   readonly sight: StateSight;
-  /** What the marker would say now. */
+  /** The notes that the marker should hold now. */
   readonly stores: StateMarker['stores'];
   readonly run: string;
 }
@@ -95,7 +99,7 @@ function survey({ root, stores: declared }: StateContract): Survey {
   return { sight, stores, run };
 }
 
-/** As `idunn init` makes it: a workload with a user of its own passes through the directories above. */
+/** Creates a root as `idunn init` does: its parents are traversable, for a workload with its own user. */
 function makeRoot(path: string, mode = 0o700): void {
   if (statusOf(path) !== undefined) return;
   makeRoot(dirname(path), 0o711);
@@ -109,7 +113,7 @@ export function markState(state: StateContract, marking: Marking): Outcome<strin
   try {
     if (isRestoring(state)) throw new Error(RESTORING);
     if (marking === 'anew') makeRoot(root);
-    // The claim lists the databases that had a row, and none of those would be made again.
+    // Drop the claim if a database with a row is gone, because the claim would forbid recreating it.
     const isRowGone = (): boolean => leaseCarriers(state).some(({ path }) => !statusOf(join(root, path))?.size);
     if (marking === 'anew' && isRowGone()) dropOwnerClaim(root);
     const { sight, stores, run } = survey(state);

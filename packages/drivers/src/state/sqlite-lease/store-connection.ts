@@ -6,15 +6,14 @@ import { type Digest, ON_WINDOWS, resultCodeOf } from '@idunn/kernel';
 import { openDatabase, pinDirectory, pinFile } from '../../system/no-follow.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW, READ_ROW, UPDATE_ROW, WRITE_NONCE } from './tables.ts';
 
-/** What a row is to become. */
+/** The new values of a row. */
 export type NextRow = Pick<LeaseRow, 'epoch' | 'activation' | 'release' | 'stateSchema'>;
 
 /**
- * One warm connection to a store. It never waits (`busy` is thrown at once), never checkpoints (that would sync inside
- * the gap), and commits without a sync of its own.
- *
- * POSIX locks of a process fall when it closes *any* descriptor of the file. So this process opens a store here and
- * nowhere else, and the descriptor that `sync` needs is opened before the connection and closed after it.
+ * One open connection to a store. It never waits (`busy` is thrown at once), never checkpoints (that would sync during
+ * the write gap), and commits without syncing. POSIX releases a process's locks when it closes any descriptor of the
+ * file. So this process opens a store only here, and the descriptor for `sync` is opened before the connection and
+ * closed after it.
  */
 export class LeaseConnection {
   readonly path: string;
@@ -44,7 +43,7 @@ export class LeaseConnection {
     }
   }
 
-  /** False when the path names another file by now: a connection to the old one would move a row nobody reads. */
+  /** False if the path now names another file. This connection would then update a row that no program reads. */
   get current(): boolean {
     const mine = fstatSync(this.#descriptor, { bigint: true });
     const named = statSync(this.path, { bigint: true, throwIfNoEntry: false });
@@ -114,7 +113,7 @@ export class LeaseConnection {
   sync(): void {
     using log = pinFile(`${this.path}-wal`);
     if (log !== null) {
-      // Nobody locks the log itself, so opening and closing it is harmless.
+      // SQLite takes no lock on the log file, so closing it releases nothing.
       const descriptor = openSync(log.path, ON_WINDOWS ? 'r+' : 'r');
       try {
         fsyncSync(descriptor);
@@ -131,7 +130,7 @@ export class LeaseConnection {
   }
 }
 
-/** SQLITE_BUSY (5) and SQLITE_LOCKED (6), with their extended codes: somebody else has the database just now. */
+/** Whether the error is SQLITE_BUSY (5) or SQLITE_LOCKED (6), including their extended codes. */
 export function isBusy(error: unknown): boolean {
   const code = resultCodeOf(error);
   return code === 5 || code === 6;

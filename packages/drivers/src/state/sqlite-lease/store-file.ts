@@ -20,13 +20,16 @@ import { pinDirectory } from '../../system/no-follow.ts';
 import { OWN_FILES } from '../../system/user/lease-carriers.ts';
 import { parseMounts, secondFace, unfitFileSystem } from './mounts.ts';
 
-/** Whom a state root belongs to; what Idunn makes in it belongs to the same. */
+/** The owner of a state root. Files that Idunn creates there get the same owner. */
 export interface Owner {
   readonly uid: number;
   readonly gid: number;
 }
 
-/** The owner of a state root. Never makes one: an unmounted disk looks like a missing directory (F20). */
+/**
+ * Checks a state root and returns its owner. Never creates it, because an unmounted disk looks like a missing directory
+ * (F20).
+ */
 export function inspectRoot(root: string): Outcome<Owner> {
   const status = statSync(root, { throwIfNoEntry: false });
   if (status?.isDirectory() !== true) {
@@ -43,7 +46,7 @@ export function inspectRoot(root: string): Outcome<Owner> {
 const shareOf = (root: string): string | null =>
   realpathSync.native(root).startsWith('\\\\') ? 'a network share' : null;
 
-/** Looks at a store that is a directory of files: reached through no symbolic link below the root. */
+/** Checks that a file store is a directory, reached without symbolic links below the root. */
 export function inspectDirectory(root: string, path: string): Outcome<'there' | 'missing'> {
   const at = walk(root, path);
   if (!at.ok) return at;
@@ -52,8 +55,8 @@ export function inspectDirectory(root: string, path: string): Outcome<'there' | 
 }
 
 /**
- * Looks at a store's file before it is opened (both sides need the same database): one plain file with one link,
- * reached through no symbolic link below the root, shown by one mount only. Answers whether it is there.
+ * Checks a database file before it is opened, so that Idunn and the program see the same one. It must be a regular file
+ * with one link, reached without symbolic links, and visible through one mount only. Returns whether it exists.
  */
 export function inspectStore(root: string, path: string): Outcome<'there' | 'missing'> {
   const at = walk(root, path);
@@ -88,7 +91,7 @@ function walk(root: string, path: string): Outcome<Stats | 'missing'> {
 const notPlain = (path: string, because: string): Outcome<never> =>
   refused(refusal('store-not-plain', `The store ${path}: ${because}.`));
 
-/** Pins a directory below the state root, and makes what is missing of it for the root's owner. */
+/** Pins a directory below the state root, creating missing ones for the root's owner. */
 export const makeStoreDirectory = (root: string, path: string, owner: Owner): ReturnType<typeof pinDirectory> =>
   pinDirectory(root, path, (name) => {
     mkdirSync(name, { mode: 0o700 });
@@ -109,7 +112,7 @@ export function createStoreFile(root: string, path: string, owner: Owner): void 
   try {
     if (isRoot()) {
       fchownSync(descriptor, owner.uid, owner.gid);
-      // A candidate that has a user of its own reads its store before its grant, in the group of the root.
+      // A candidate with its own user reads the store before its grant, through the root's group.
       if (!path.startsWith(OWN_FILES)) fchmodSync(descriptor, 0o640);
     }
   } finally {

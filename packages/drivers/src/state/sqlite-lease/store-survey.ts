@@ -6,16 +6,16 @@ import { isErrno } from '../../system/errors.ts';
 import type { StoreNote } from './marker-file.ts';
 import { parseMounts } from './mounts.ts';
 
-/** So many names of a directory are noted, to know it again on another disk. */
+/** How many names of a directory are recorded, to recognize it on another disk. */
 const NAMES_LIMIT = 8;
 
 interface StoreSurvey {
   readonly exists: boolean;
   /** Absent while the store has no content. */
   readonly note?: StoreNote;
-  /** What has become of the content that it had. */
+  /** What happened to the content that it had. */
   readonly lack?: string;
-  /** Of a directory: the mount that it is, or that it is none. */
+  /** For a directory: its mount's identity, or that it is no mount point. */
   readonly place?: string;
 }
 
@@ -31,13 +31,13 @@ export function statusOf(path: string): BigIntStats | undefined {
 export interface SurveyedRoot {
   readonly root: string;
   readonly status: BigIntStats;
-  /** The notes are of the program that runs now, or ran until one of its stores went. */
+  /** Whether the notes were taken during the program's current run, or the run that lost a store. */
   readonly isInUse: boolean;
 }
 
 /**
- * Inode numbers are reused at once, so the birth time counts too. Where the system has none, Node gives the time of the
- * last change in its place. The root shows that: it has changed since its birth.
+ * Inode numbers are reused at once, so the birth time is included. Without birth times Node returns ctime instead. The
+ * root reveals that case, because it has always changed since its creation.
  */
 export const identityOf = (status: BigIntStats, root: BigIntStats): string =>
   root.birthtimeNs === root.ctimeNs ? `${status.ino}` : `${status.ino}:${status.birthtimeNs}`;
@@ -51,7 +51,7 @@ export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNo
     try {
       return surveyDirectory(path, status, noted?.directory);
     } catch (error) {
-      // A user of a rootless container may keep the daemon out. Then it is only known that the directory is there.
+      // A rootless container's user may deny the daemon access. Then only the directory's existence is known.
       if (isErrno(error, 'EACCES')) return { exists: true, note: noted ?? {} };
       throw error;
     }
@@ -65,8 +65,8 @@ export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNo
 }
 
 /**
- * A program may delete its own files, and even make their directory anew. It cannot mount or unmount. So the files
- * count as gone only if a mount came or went, and took every noted name with it.
+ * A program may delete its files and even recreate their directory, but it cannot mount or unmount. So files count as
+ * lost only if a mount changed and all recorded names disappeared with it.
  */
 function surveyDirectory(path: string, status: BigIntStats, noted: StoreNote['directory']): StoreSurvey {
   const identity = `${status.ino}:${status.birthtimeNs}`;
@@ -78,7 +78,7 @@ function surveyDirectory(path: string, status: BigIntStats, noted: StoreNote['di
     const how = isMount ? 'has another disk mounted on it' : 'was a mount point and is none now';
     return { exists: true, place, lack: `${path} ${how}, without the files that it had` };
   }
-  // The noted names stay while any is there, so that a busy directory does not have the marker written all the time.
+  // Keep the recorded names while any exists, so that a busy directory does not cause constant marker writes.
   const names = noted !== undefined && isKept ? noted.names : firstNames(path);
   return { exists: true, place, ...(names.length > 0 && { note: { directory: { identity, isMount, names } } }) };
 }
@@ -88,7 +88,8 @@ function firstNames(path: string): string[] {
   const directory = opendirSync(path);
   try {
     for (let entry = directory.readSync(); entry !== null && names.length < NAMES_LIMIT; entry = directory.readSync()) {
-      // A new file system has the first. A name that is not UTF-8 could not be found again.
+      // Skip `lost+found`, which every new file system has, and names that are not UTF-8, which cannot be looked up
+      // again.
       if (entry.name !== 'lost+found' && !entry.name.includes('\uFFFD')) names.push(entry.name);
     }
   } finally {
@@ -97,7 +98,7 @@ function firstNames(path: string): string[] {
   return names;
 }
 
-/** A bind mount has the device of its source, so only the table of mounts tells. */
+/** Reads the mount table, because a bind mount has the same device number as its source. */
 function isMountPoint(path: string): boolean {
   if (ON_WINDOWS) return false;
   const real = realpathSync(path);

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { LeaseConnection } from './store-connection.ts';
 
-/** Connections kept open at once, four descriptors each; the one that was used longest ago is closed first. */
+/** The limit on open connections, at four descriptors each. The least recently used is closed first. */
 const WARM_LIMIT = 64;
 
-/** Opens each store once and keeps it warm, so that a swap meets an open database and prepared statements. */
+/** Keeps a connection to each store open, so that a swap finds the database and its statements ready. */
 export class WarmConnections {
   readonly #open = new Map<string, LeaseConnection>();
 
@@ -16,7 +16,7 @@ export class WarmConnections {
     this.#open.delete(path);
     if (known !== undefined && !fits) known.close();
     const connection = known !== undefined && fits ? known : new LeaseConnection(root, store);
-    // Put last: the first of the map is the one that was used longest ago.
+    // Reinsert, so that the map's first entry is the least recently used.
     this.#open.set(path, connection);
     this.#evict();
     return connection;

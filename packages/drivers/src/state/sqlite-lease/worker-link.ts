@@ -13,7 +13,7 @@ export interface WorkerCall {
 
 export type WorkerAnswer =
   | { readonly id: number; readonly value: unknown }
-  /** A fault in our own code, never an answer of the database. */
+  /** An exception in our own code. Database errors arrive as values. */
   | { readonly id: number; readonly fault: string };
 
 interface Pending {
@@ -21,7 +21,7 @@ interface Pending {
   reject(error: Error): void;
 }
 
-/** A running worker and the calls that it owes an answer. It keeps this process alive only while it owes one. */
+/** A worker thread and its pending calls. It keeps this process alive only while a call is pending. */
 export class WorkerLink {
   readonly #worker: Worker;
   readonly #pending = new Map<number, Pending>();
@@ -29,7 +29,7 @@ export class WorkerLink {
   /** True when the thread has ended; the next call needs another link. */
   ended = false;
 
-  /** True while it owes an answer that should have come; the thread is likely stuck in the system. */
+  /** True while a reply is overdue, which suggests that the thread is stuck in a system call. */
   overdue = false;
 
   constructor(program: URL) {

@@ -1,11 +1,11 @@
 import { readFileSync, statSync } from 'node:fs';
 
-/** Where SQLite locks a WAL index for its one writer (the WAL-index lock WAL_WRITE_LOCK). */
+/** The byte of the WAL index that SQLite locks for its single writer (WAL_WRITE_LOCK). */
 const WRITE_LOCK_BYTE = 120;
 
 /**
- * Who holds the write lock of a WAL database: process ids as `locks`, the text of /proc/locks, tells them. Locks of
- * other pid namespaces have none and are left out. `device` and `inode` are those of the `-shm` file.
+ * Parses /proc/locks for the pids that hold a WAL database's write lock. Locks from other pid namespaces have no pid
+ * and are skipped. `device` and `inode` identify the `-shm` file.
  */
 export function writersIn(
   locks: string,
@@ -24,7 +24,7 @@ export function writersIn(
   });
 }
 
-/** Who holds the write lock of this database now; empty when it cannot be told. */
+/** The pids that hold this database's write lock; empty if unknown. */
 export function writersOf(path: string): readonly number[] {
   try {
     const { dev, ino } = statSync(`${path}-shm`);

@@ -6,11 +6,14 @@ import { identify, ownStandpoint, signal } from '../linux/identity.ts';
 import { processIds } from '../linux/proc.ts';
 import { listenerOwner } from '../listener.ts';
 
-/** Who hangs on a control socket, and how it is ended. */
+/** Finds and kills a helper that hangs on its control socket. */
 export interface Hung {
-  /** Whoever listens there; `null` where that cannot be seen. */
+  /** The process that listens there; `null` if it cannot be determined. */
   find(): Promise<ProcessIdentity | null>;
-  /** Kills exactly that process (F12). Left out where only a person may: it carries what others hold. */
+  /**
+   * Kills exactly that process (F12). Omitted for a helper that carries live connections, which only an operator may
+   * kill.
+   */
   readonly end?: (one: ProcessIdentity) => void;
 }
 
@@ -29,7 +32,7 @@ export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => (
   end: (one) => signal(one, 'SIGKILL', ownStandpoint(clock.bootId)),
 });
 
-/** The kernel takes a connection for a process that hangs, too. */
+/** Works for a hung process too, because the kernel accepts the connection. */
 function peerAt(path: string): Promise<PeerCredentials | null> {
   const socket = connect(path);
   const asked = new Promise<PeerCredentials | null>((resolve) => {

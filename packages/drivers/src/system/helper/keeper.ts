@@ -4,10 +4,10 @@ import { type HelperLaunch, startHelper } from '@idunn/kernel/helper';
 import type { Hung } from './hung.ts';
 import type { ControlLink, HelperProtocol } from './link.ts';
 
-/** What every helper says of itself. */
+/** The greeting that every helper sends. */
 export interface HelperHello {
   readonly pid: number;
-  /** Digest of the installed bytes that it was started from, as its starter named them. */
+  /** The digest of the installation that it was started from, as passed on its command line. */
   readonly build: string;
 }
 
@@ -19,31 +19,36 @@ export interface KeeperOptions<P extends KeptProtocol> {
   readonly link: ControlLink<P>;
   readonly launch: HelperLaunch;
   readonly codes: { readonly unreachable: Code; readonly alreadyRunning: Code };
-  /** Told to the running helper that is to make way for the installed bytes; left out where it is never replaced. */
+  /**
+   * Asks an outdated helper to exit, so that the installed build can replace it. Omitted for a helper that is never
+   * replaced.
+   */
   readonly replace?: (hello: P['answers']['hello']) => Promise<'asked' | 'stays'>;
   readonly hung: Hung;
   readonly timers: Timers;
 }
 
 const RECONNECT_MS = { first: 5, most: 1_000 };
-/** How often a helper that somebody else is starting, or one that makes way, is looked for, and how often at most. */
+/**
+ * Polling for a helper that another process is starting, or that is exiting: the interval and the number of attempts.
+ */
 const ELSEWHERE = { everyMs: 20, times: 250 };
-/** How often one that hangs is asked in one attempt, each for as long as an answer may take. */
+/** How many greetings must time out in one attempt before the helper counts as hung. */
 const MUTE_TIMES = 5;
-/** How long somebody waits who only looks. */
+/** The longest that `look` waits. */
 const LOOK_MS = 2_000;
 
-/** Keeps one helper running: found or started, and brought back at once when it dies, for ever. */
+/** Keeps one helper running: finds or starts it, and restarts it at once whenever it dies. */
 export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
   readonly #options: KeeperOptions<P>;
   #ensuring: Promise<Outcome<P['answers']['hello']>> | null = null;
   #kept = false;
-  /** Of the last one that answered, or that was seen to hang. */
+  /** The pid of the last helper that replied or was found hung. */
   #pid: number | null = null;
   #reviving = false;
-  /** Why it is not linked now, where it was or an attempt has ended. */
+  /** Why the link is down, after it was lost or an attempt failed. */
   #loss: string | null = null;
-  /** In the last attempt it was asked again and again, and never answered. */
+  /** Whether the helper never replied during the last attempt. */
   #hangs = false;
   readonly #listeners: (() => void)[] = [];
 
@@ -57,12 +62,12 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     return this.#attempt();
   }
 
-  /** One that could not be reached is tried again and again, though nobody asks for it any more. */
+  /** Keeps retrying in the background after a failed `ensure`. */
   goOn(): void {
     void this.#revive();
   }
 
-  /** As `ensure`, for somebody who only looks: it is looked for on, and nobody waits for it long. */
+  /** Like `ensure`, but gives up waiting after a short time while the attempt continues. For status queries. */
   async look(): Promise<Outcome<P['answers']['hello']>> {
     const { timers, codes, launch } = this.#options;
     const late = Promise.withResolvers<Outcome<never>>();
@@ -100,7 +105,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     for (const tell of this.#listeners) tell();
   }
 
-  /** What is said of one that may hang, with the process to look at. */
+  /** Adds the pid to the message about a helper that may be hung. */
   #hanging(because: string): string {
     const isNamed = this.#options.link.isMute && this.#pid !== null;
     return isNamed ? `${because} It runs as process ${this.#pid}.` : because;
@@ -121,7 +126,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     return this.#ensuring;
   }
 
-  /** One that hangs lets no other in: it is ended where that costs nobody anything, or a person is told which it is. */
+  /** A hung helper blocks its successor. Kills it if that is harmless, and otherwise names its pid for the operator. */
   async #withHung(refusal: Refusal): Promise<Refusal> {
     const { hung } = this.#options;
     const one = this.#hangs ? await hung.find() : null;
@@ -145,7 +150,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     this.#hangs = false;
     const running = await link.connect();
     if (running.ok || running.refusal.code !== codes.unreachable) return running;
-    // While one hangs no other would be let in.
+    // Do not start another while one hangs, because it could not take the socket.
     const started = link.isMute ? null : await startHelper(launch, timers);
     if (started?.ok) return link.connect();
     if (started !== null && started.refusal.code !== codes.alreadyRunning) return started;
@@ -163,7 +168,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     return new Promise((resolve) => void this.#options.timers.after(ms, resolve));
   }
 
-  /** An attempt may have been at its end already when the link went down. */
+  /** Retries until the link is up. One attempt is not enough, because the link may go down just as it ends. */
   async #revive(): Promise<void> {
     if (this.#reviving) return;
     this.#reviving = true;
@@ -176,7 +181,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
   }
 }
 
-/** The hello with whether it runs other bytes than are installed now. */
+/** Adds to the greeting whether the helper runs another build than the installed one. */
 export const withOutdated = <H extends HelperHello>(
   reached: Outcome<H>,
   build: string,

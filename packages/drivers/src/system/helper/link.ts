@@ -10,9 +10,9 @@ export type HelperAnswer<T> =
   /** It was sent, and may have been carried out (F8). */
   | { readonly kind: 'lost'; readonly because: string };
 
-/** A helper's name for people, and the codes of its silence: before it was asked anything, and after. */
+/** A helper's display name, and the refusal codes for a request that was not sent or not answered. */
 export interface HelperName {
-  /** `router`. */
+  /** For example `router`. */
   readonly name: string;
   readonly unreachable: Code;
   readonly lost: Code;
@@ -31,7 +31,7 @@ export function outcomeOf<T>(answer: HelperAnswer<T>, { name, unreachable, lost 
   }
 }
 
-/** What may be asked of a helper, by operation (`hello` among them), what it answers, and what it tells unasked. */
+/** A helper's requests and replies by operation, including `hello`, and its unsolicited notices. */
 export interface HelperProtocol {
   readonly asks: { readonly hello: object };
   readonly answers: { readonly hello: object };
@@ -54,17 +54,17 @@ export interface LinkOptions<P extends HelperProtocol> extends HelperName {
   readonly timers: Timers;
   readonly state: (state: 'up' | 'down') => void;
   readonly notice: (notice: P['notice']) => void;
-  /** Told of each message, before what it says is. */
+  /** Called for each message, before it is handled. */
   readonly heard?: () => void;
 }
 
 const HELLO_MS = 2_000;
-/** How long nothing is asked before it is greeted anew, and how long a helper may then say nothing. */
+/** The interval between heartbeat greetings, and the timeout for each. */
 const SILENCE_MS = { before: 5_000, after: 10_000 } as const;
 
 /**
- * One persistent connection to a helper's control socket. It never reconnects by itself. One on which nothing is
- * answered any more is down, whatever the socket says (I10).
+ * One persistent connection to a helper's control socket. It never reconnects by itself. If heartbeats go unanswered it
+ * counts as down, even if the socket is open (I10).
  */
 export class ControlLink<P extends HelperProtocol> {
   readonly #options: LinkOptions<P>;
@@ -79,12 +79,12 @@ export class ControlLink<P extends HelperProtocol> {
     this.#options = options;
   }
 
-  /** The helper's own word about itself; `null` while the link is down. */
+  /** The helper's greeting; `null` while the link is down. */
   get hello(): P['answers']['hello'] | null {
     return this.#hello;
   }
 
-  /** The last connection was there and nothing was answered on it: the helper hangs. */
+  /** Whether the last connection opened but got no reply, which means that the helper hangs. */
   get isMute(): boolean {
     return this.#isMute;
   }

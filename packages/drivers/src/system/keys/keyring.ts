@@ -21,12 +21,15 @@ import {
 import { MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import { signerFiles } from './signer-files.ts';
 
-/** How long a key made here is valid: rotation is a deed of the operator, not an outage of ours. */
+/**
+ * The validity of a new key. It is long, because the operator decides when to rotate and an expiry must not cause an
+ * outage.
+ */
 const VALIDITY_MS = 10 * 365 * 24 * 60 * 60 * 1_000;
 
 /**
- * The fleet's own keys, as 0600 files under `<state>/keys`: the authority's, and the service signers of each target.
- * The newest signer of a target goes into its next plan; the ones before it sign on for what was planned with them.
+ * The fleet's keys, as 0600 files under `<state>/keys`: the authority's, and each target's service signers. A new plan
+ * uses the target's newest signer. Older signers keep signing for the plans that name them.
  */
 export interface Keyring {
   /** The authority's key; made when there is none. */
@@ -36,19 +39,19 @@ export interface Keyring {
    * when its binding was never admitted.
    */
   signer(target: string, keyId?: string): Promise<Outcome<KeyFile>>;
-  /** The signer, made now if the target has none: the admission of a binding. */
+  /** Returns the target's signer, creating it if needed. Called when a binding is admitted. */
   admit(target: string): Promise<Outcome<KeyFile>>;
   /** Makes a signer ahead of the first plan; refused as `key-exists` when there is one. */
   create(target: string): Promise<Outcome<KeyFile>>;
-  /** Makes the signer that replaces the newest; one whose making was interrupted is finished. */
+  /** Creates the successor of the newest signer, or finishes an interrupted creation. */
   succeed(target: string): Promise<Outcome<KeyFile>>;
   /** Deletes the signers of a target but the newest and `inUse`. */
   retire(target: string, inUse: string): Promise<void>;
   /** Deletes every signer of a target. */
   remove(target: string): Promise<void>;
-  /** The public signers of a target that this daemon has loaded or made, for whoever must answer at once. */
+  /** The cached public signers of a target, for callers that need them synchronously. */
   anchors(target: string): readonly { readonly keyId: string; readonly publicKey: string }[];
-  /** Every key, those that cannot be read among them (I10). */
+  /** Lists every key, including unreadable ones (I10). */
   list(): Promise<{ keys: ListedKey[]; unreadable: { name: string; refusal: Refusal }[] }>;
 }
 
@@ -63,7 +66,7 @@ export function openKeyring(state: string, clock: Clock): Keyring {
   const signers = signerFiles(join(directory, 'signers'), clock);
 
   const known = new Map<string, readonly { readonly keyId: string; readonly publicKey: string }[]>();
-  /** Reads the public halves anew; the keys that the observer is told of are the newest. */
+  /** Reloads the public keys. The observer receives the newest of them. */
   const remember = async (target: string, key: Outcome<KeyFile>): Promise<Outcome<KeyFile>> => {
     if (!key.ok) return key;
     const records = await Promise.all((await signers.of(target)).map((file) => loadKeyRecord(keyRecordPath(file))));
@@ -73,7 +76,7 @@ export function openKeyring(state: string, clock: Clock): Keyring {
     known.set(target, anchors.slice(0, MAX_ANCHOR_KEYS));
     return key;
   };
-  /** Whatever the wall clock says: a machine may start without its time, and nothing is down for that (I9). */
+  /** Ignores the validity period: a machine may boot with a wrong clock, and that must not keep a service down (I9). */
   const load = (file: string, purpose: KeyPurpose) => loadKeyFile(file, { purpose });
   const make = async (file: string, purpose: KeyPurpose): Promise<Outcome<KeyFile>> => {
     await mkdir(signers.directory, { recursive: true, mode: 0o700 });
@@ -110,7 +113,7 @@ export function openKeyring(state: string, clock: Clock): Keyring {
       if (current === undefined) return;
       for (const file of before) {
         const record = await loadKeyRecord(keyRecordPath(file));
-        // What cannot be read may be the one in use (I10).
+        // Keep an unreadable key, because it may be the one in use (I10).
         if (record.ok && record.value.keyId !== inUse) await signers.remove(file);
       }
       await remember(target, await load(current, 'service-signer'));

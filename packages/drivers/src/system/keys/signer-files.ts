@@ -2,22 +2,24 @@ import { lstat, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, keyRecordPath } from '@idunn/kernel';
 
-/** Where the signers of targets lie: the first under the target's name, its successors as `TARGET~2`, `TARGET~3`, … */
+/** The files of the targets' signers: `TARGET` for the first, then `TARGET~2`, `TARGET~3` and so on. */
 export interface SignerFiles {
   readonly directory: string;
   first(target: string): string;
-  /** The whole keys of a target, the newest first: a key is whole when its public record is there. */
+  /** A target's complete keys, newest first. A key is complete once its public record exists. */
   of(target: string): Promise<readonly string[]>;
-  /** Where the next one goes. */
+  /** The path for the next signer. */
   next(target: string): Promise<string>;
-  /** The private half first: what is left after a crash is listed, and taken away the next time. */
+  /** Deletes the private key first. After a crash the public record is still listed, and is deleted next time. */
   remove(file: string): Promise<void>;
-  /** Every signer, also one that is not whole. The newest of a target has its name, others have their number too. */
+  /**
+   * Every signer, including incomplete ones. A target's newest has its plain name; the others also have their number.
+   */
   all(): Promise<readonly [name: string, file: string][]>;
 }
 
 const NUMBERED = /^(.+?)(?:~(\d+))?\.json$/;
-/** One listing of the directory serves all targets for so long. */
+/** How long a directory listing is reused. */
 const LISTING_MS = 1_000;
 
 export function signerFiles(directory: string, clock: Clock): SignerFiles {
@@ -45,7 +47,7 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
       if (error.code === 'ENOENT') return false;
       throw error;
     });
-  /** The listing only says where to look. A signer that was made since is the first, or follows one that was seen. */
+  /** The cached listing only suggests numbers to check. A newer signer is either number 1 or follows a known one. */
   const numbersOf = async (target: string): Promise<readonly number[]> => {
     const nowMs = clock.monotonicMs();
     if (listing === null || nowMs - listing.atMs > LISTING_MS) listing = { atMs: nowMs, done: list() };

@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { absent, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
 import { isErrno, messageOf } from '../errors.ts';
 
-/** A mounted control group hierarchy and where this process stands in it. */
+/** A mounted control group hierarchy. */
 export interface Hierarchy {
   /** `unified`, or the name of a version 1 controller. */
   readonly name: string;
   readonly mount: string;
 }
 
-/** Takes /proc/self/mountinfo apart: the unified hierarchy and each version 1 controller, as mounted here. */
+/** Parses /proc/self/mountinfo for the unified hierarchy and each version 1 controller. */
 export function parseHierarchies(mountinfo: string): readonly Hierarchy[] {
   return mountinfo.split('\n').flatMap((line) => {
     const [left = '', right = ''] = line.split(' - ');
@@ -36,8 +36,8 @@ export function ownGroup(
 }
 
 /**
- * Runs `act` while this process stands in `groups`, so that what it spawns is born inside them, and comes back. All
- * of it is synchronous: nothing else of this process can be born meanwhile.
+ * Moves this process into `groups`, runs `act`, and moves back, so that its children start inside them. It is
+ * synchronous, so nothing else can spawn meanwhile.
  */
 export function bornInside<T>(groups: readonly { hierarchy: Hierarchy; path: string }[], act: () => T): T {
   const homes: { hierarchy: Hierarchy; path: string }[] = [];
@@ -56,19 +56,18 @@ function goHome(hierarchy: Hierarchy, path: string): void {
   try {
     enter(hierarchy, path);
   } catch {
-    // The former group was removed meanwhile; the hierarchy's root always stands.
+    // The previous group was removed meanwhile. The root always exists.
     enter(hierarchy, '/');
   }
 }
 
-/** Puts a process into a group; `0` is the writer itself, in whatever namespace. */
+/** Moves a process into a group. Pid `0` means the calling process, in any pid namespace. */
 export const enter = (hierarchy: Hierarchy, path: string, pid = 0): void =>
   writeFileSync(join(hierarchy.mount, path, 'cgroup.procs'), String(pid));
 
 /**
- * Finds a place for a fleet's groups by trying it: the group that was delegated to it, where there is one; else the
- * unified hierarchy's root, else this process's own group. `null` where none lets us make a group and move in and out;
- * such a machine has no `tree-empty` by group.
+ * Finds where a fleet can create groups, by trying the delegated group, the hierarchy's root, and this process's own
+ * group. Returns `null` if none works; such a machine cannot prove `tree-empty`.
  */
 export function findGroupRoom(
   hierarchies: readonly Hierarchy[],
@@ -98,12 +97,12 @@ export function makeGroup(hierarchy: Hierarchy, path: string): void {
   mkdirSync(join(hierarchy.mount, path), { recursive: true });
 }
 
-/** Sets one of a group's files, such as `memory.max`. Throws what the kernel says. */
+/** Sets one of a group's files, such as `memory.max`. Throws the kernel's error. */
 export function setGroup(hierarchy: Hierarchy, path: string, file: string, value: number): void {
   writeFileSync(join(hierarchy.mount, path, file), String(value));
 }
 
-/** Every process in the directory's group and the groups below it. A group that is not there holds nobody. */
+/** The processes in a group and its descendants. A missing group has none. */
 export function members(directory: string): readonly number[] {
   if (readIfThere(join(directory, 'cgroup.procs')) === null) return [];
   return [...standingIn(directory), ...children(directory).flatMap((child) => members(child))];
@@ -113,11 +112,13 @@ export function members(directory: string): readonly number[] {
 export const standingIn = (directory: string): readonly number[] =>
   (readIfThere(join(directory, 'cgroup.procs')) ?? '').split('\n').filter(Boolean).map(Number);
 
-/** Whether anybody lives in the tree: the kernel's own word, zombies and their threads rightly counted. */
+/**
+ * Whether the tree has any live process, according to the kernel, which handles zombies and their threads correctly.
+ */
 export function populated(directory: string): Evidence<'populated'> {
   try {
     const events = readIfThere(join(directory, 'cgroup.events'));
-    // Only an empty group can be removed.
+    // A missing group was empty, because only an empty one can be removed.
     if (events === null) return absent;
     return /^populated 0$/m.test(events) ? absent : seen('populated');
   } catch (error) {
@@ -125,7 +126,7 @@ export function populated(directory: string): Evidence<'populated'> {
   }
 }
 
-/** SIGKILL to everybody in the tree at once; a process that is being born is killed too. */
+/** Kills every process in the tree at once, including one that is being forked. */
 export function killGroup(directory: string): void {
   if (members(directory).includes(process.pid)) throw new Error(`this process stands in ${directory}`);
   try {
@@ -151,7 +152,7 @@ function killFrozen(directory: string): void {
   writeFileSync(join(directory, 'cgroup.freeze'), '0');
 }
 
-/** Removes an empty group and the empty groups below it; what still holds somebody stays. */
+/** Removes a group and its descendants, except those that still have processes. */
 export function removeGroup(directory: string): void {
   if (readIfThere(join(directory, 'cgroup.procs')) === null) return;
   for (const child of children(directory)) removeGroup(child);
@@ -162,13 +163,10 @@ export function removeGroup(directory: string): void {
   }
 }
 
-/** How often the group is looked at beside the kernel's events: one that a manager removes at once may send none. */
+/** The polling interval in addition to kernel events, because a group that a manager removes at once may send none. */
 const POLL_MS = 20;
 
-/**
- * Resolves when the tree is empty or `withinMs` has passed, with what was then seen (F25: as soon as the evidence is
- * there).
- */
+/** Resolves with the tree's status as soon as it is empty, or after `withinMs` (F25). */
 export function whenEmpty(directory: string, withinMs: number, timers: Timers): Promise<Evidence<'populated'>> {
   return new Promise((resolve) => {
     let poll = (): void => {};
@@ -189,7 +187,10 @@ export function whenEmpty(directory: string, withinMs: number, timers: Timers): 
   });
 }
 
-/** Tells when the group fills or empties. Answers what ends that, or `null` where it cannot be watched. */
+/**
+ * Calls the listener when the group fills or empties. Returns a function that unsubscribes, or `null` if it cannot be
+ * watched.
+ */
 export function onEvents(directory: string, listener: () => void): (() => void) | null {
   try {
     const watcher = watch(join(directory, 'cgroup.events'), listener);

@@ -3,7 +3,7 @@ import type { ProcessIdentity } from '@idunn/readiness';
 import { isErrno, messageOf } from '../errors.ts';
 import { hasOtherThreads, ownPidNamespace, readStat } from './proc.ts';
 
-/** Where an identity is judged from: absence in /proc counts only on the same boot and in the same pid namespace. */
+/** The checking process's boot and pid namespace. Absence from /proc counts only if both match the process's. */
 export interface Standpoint {
   readonly bootId: string;
   readonly pidNamespace: string;
@@ -41,7 +41,7 @@ export function vital(identity: ProcessIdentity, from: Standpoint): Evidence<'al
   }
 }
 
-/** Nothing in /proc proves nothing under hidepid; only ESRCH does. */
+/** Confirms with signal 0. Under hidepid, absence from /proc proves nothing; only ESRCH does. */
 function confirmAbsence(pid: number, startTime: string): Evidence<'alive'> {
   try {
     process.kill(pid, 0);
@@ -56,7 +56,7 @@ function confirmAbsence(pid: number, startTime: string): Evidence<'alive'> {
     : unknown(`process ${pid} exists but /proc does not show it`);
 }
 
-/** Signals exactly this process, or nobody: the identity is read again immediately before. */
+/** Signals exactly this process, after checking its identity again. */
 export function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL', from: Standpoint): void {
   if (vital(identity, from).kind !== 'seen') return;
   try {

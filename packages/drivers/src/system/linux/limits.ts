@@ -5,14 +5,14 @@ import type { ResourceLimits } from '@idunn/release';
 import { isDirectory } from '../files.ts';
 import { delegateController, type Hierarchy, makeGroup, removeGroup, setGroup } from './control-group.ts';
 
-/** How the limits of one activation are held: groups to be born in, and words to put before argv. */
+/** How an activation's limits are enforced: the groups to start in, and an argv prefix. */
 export interface LimitPlan {
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
-  /** `prlimit …`, which execs and so keeps the pid; empty without a need. */
+  /** `prlimit …`, which execs and so keeps the pid. Empty if not needed. */
   readonly wrapper: readonly string[];
 }
 
-/** Where a limit can be held on this machine. */
+/** The means of enforcing limits on this machine. */
 export interface LimitDeps {
   readonly hierarchies: readonly Hierarchy[];
   /** The activation's group in the unified hierarchy; `null` where there is none. */
@@ -23,13 +23,13 @@ export interface LimitDeps {
   readonly prlimit: string | null;
 }
 
-/** What can be held for a tree of processes; a limit that is absent is none. */
+/** The limits for a process tree. An absent field means no limit. */
 export interface TreeLimits extends Partial<Pick<ResourceLimits, 'memoryBytes' | 'processes' | 'openFiles'>> {
   /** Thousandths of one core. */
   readonly cpuMillis?: number | null;
 }
 
-/** `unit`: how much of the file's unit one of ours is; quotas are microseconds of a period of 100 ms. */
+/** `unit` converts our value to the file's unit. CPU quotas are microseconds per period of 100 ms. */
 const CONTROLLED = [
   { limit: 'memoryBytes', controller: 'memory', unified: 'memory.max', legacy: 'memory.limit_in_bytes', unit: 1 },
   { limit: 'processes', controller: 'pids', unified: 'pids.max', legacy: 'pids.max', unit: 1 },
@@ -39,7 +39,7 @@ const CONTROLLED = [
 /** The version 1 controllers that an activation may have a group in. */
 const LEGACY = CONTROLLED.map((controlled) => controlled.controller as string);
 
-/** Sets the limits up before the start. A limit that cannot be held is refused by name, never ignored. */
+/** Sets up the limits before the start. A limit that cannot be enforced is refused by name, never ignored. */
 export function holdLimits(limits: TreeLimits, deps: LimitDeps): Outcome<LimitPlan> {
   const groups: { hierarchy: Hierarchy; path: string }[] = [];
   for (const { limit, controller, unified, legacy, unit } of CONTROLLED) {
@@ -59,7 +59,7 @@ export function holdLimits(limits: TreeLimits, deps: LimitDeps): Outcome<LimitPl
   return wrapper.ok ? ok({ groups, wrapper: wrapper.value }) : wrapper;
 }
 
-/** Words before argv that hold the limit of open files; none without one. */
+/** The argv prefix that limits open files; empty without that limit. */
 export function openFilesWords({ openFiles = null }: TreeLimits, prlimit: string | null): Outcome<readonly string[]> {
   if (openFiles === null) return ok([]);
   return prlimit === null ? notEnforceable('openFiles') : ok([prlimit, `--nofile=${openFiles}:${openFiles}`, '--']);

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { isErrno, messageOf } from '../errors.ts';
 
-/** What one read of /proc/PID/stat told. */
+/** The fields of /proc/PID/stat that Idunn uses. */
 export interface ProcessStat {
   /** `R`, `S`, `D`, `Z`, `X`, … */
   readonly state: string;
@@ -17,7 +17,7 @@ export interface ProcessStat {
 /** `PF_KTHREAD` among the flags in field 9. */
 const KERNEL_THREAD = 0x20_00_00;
 
-/** Takes a stat line apart; the command's name may hold anything, so fields count from its last parenthesis. */
+/** Parses a stat line. The command's name may contain anything, so fields are counted from the last parenthesis. */
 export function parseStat(line: string): ProcessStat | null {
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
   const [state, parent] = fields;
@@ -27,10 +27,10 @@ export function parseStat(line: string): ProcessStat | null {
   return (Number(fields[6]) & KERNEL_THREAD) === 0 ? stat : { ...stat, isKernel: true };
 }
 
-/** A stat line is a name of at most 16 bytes and some fifty numbers; every look reads into the same memory. */
+/** One reused buffer. A stat line is a name of at most 16 bytes and about fifty numbers. */
 const statBytes = Buffer.alloc(4_096);
 
-/** `absent` says only that /proc shows no such process; whether that counts is `vital`'s to judge. */
+/** `absent` means only that /proc does not show the process. `vital` decides whether that proves anything. */
 export function readStat(pid: number): Evidence<ProcessStat> {
   try {
     const stat = parseStat(readStatLine(pid));
@@ -40,7 +40,10 @@ export function readStat(pid: number): Evidence<ProcessStat> {
   }
 }
 
-/** The kernel gives the whole line at once. A look is taken at every process again and again: no size, no copy. */
+/**
+ * One read without `fstat` or allocation, because this runs often for every process. The kernel returns the whole line
+ * at once.
+ */
 function readStatLine(pid: number): string {
   const file = openSync(`/proc/${pid}/stat`, 'r');
   try {
@@ -71,10 +74,7 @@ export async function readArgv(pid: number): Promise<readonly string[]> {
   return text === '' ? [] : text.replace(/\0$/, '').split('\0');
 }
 
-/**
- * One value of the environment that the process was started with; `null` when it has none, `unreadable` when that
- * cannot be said.
- */
+/** One variable of a process's initial environment; `null` if unset, `unreadable` if the environment cannot be read. */
 export async function readEnvironment(
   pid: number,
   name: string,
@@ -87,7 +87,7 @@ export async function readEnvironment(
   }
 }
 
-/** Since boot, in the unit and by the clock of a process's start time: a constant of the kernel's interface. */
+/** The uptime in the unit of process start times. The kernel's interface fixes that at 100 ticks per second. */
 export const ticksSinceBoot = (): bigint =>
   BigInt(Math.floor(Number(readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * 100));
 

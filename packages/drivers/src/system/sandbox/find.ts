@@ -10,10 +10,10 @@ export function findProgram(name: string, path: string = PLACES): string | null 
   return files.find(isExecutable) ?? null;
 }
 
-/** `bwrap`, for everything that makes a sandbox: looked for at each use, so that what is installed later is found. */
+/** Finds `bwrap`. It is looked up on each use, so that a later installation is noticed. */
 export const findBubblewrap = (path?: string): string | null => findProgram('bwrap', path);
 
-/** A path, or who finds it at each use; `null` where it is not installed. */
+/** A path or a function that finds it; `null` if it is not installed. */
 export type Bubblewrap = string | null | (() => string | null);
 
 export const pathOf = (bubblewrap: Bubblewrap): string | null =>

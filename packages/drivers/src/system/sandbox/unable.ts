@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { type Refusal, refusal } from '@idunn/kernel';
 
-/** Rules of kernels and distributions by which an ordinary user makes no user namespace, with the way out. */
+/** Kernel settings that stop ordinary users from creating user namespaces, each with its remedy. */
 const RULES = [
   {
     name: 'kernel.apparmor_restrict_unprivileged_userns',
@@ -25,21 +25,21 @@ const RULES = [
   },
 ] as const;
 
-/** What bubblewrap says where the kernel gave it no user namespace, or one without rights. */
+/** Bubblewrap's errors for a missing or powerless user namespace. */
 const NO_NAMESPACE = /namespace|uid map|RTM_NEWADDR|not permitted|permission denied/i;
 
-/** What there is to know about a bubblewrap that made no sandbox. */
+/** The facts needed to explain a bubblewrap failure. */
 export interface Failure {
-  /** Its own words. */
+  /** Bubblewrap's error output. */
   readonly said: string;
-  /** What it calls itself: `bubblewrap 0.6.1`. */
+  /** Its version string, such as `bubblewrap 0.6.1`. */
   readonly version: string;
   readonly uid: number;
   /** The text of a kernel setting; `null` where this kernel has none of the name. */
   readonly setting: (name: string) => string | null;
 }
 
-/** Names what keeps bubblewrap from its work, and the way out. */
+/** Explains why bubblewrap failed, with a remedy. */
 export function unable({ said, version, uid, setting }: Failure): Refusal {
   const words = said.trim().slice(0, 500);
   if (/unknown option/i.test(said)) {
@@ -54,7 +54,7 @@ export function unable({ said, version, uid, setting }: Failure): Refusal {
   return refusal('sandbox-not-makeable', reason, { remedy });
 }
 
-/** The same for a bubblewrap of this machine that has just failed. */
+/** Gathers the facts on this machine and explains the failure. */
 export async function whyUnable(bubblewrap: string, uid: number, said: string): Promise<Refusal> {
   const version = await promisify(execFile)(bubblewrap, ['--version'], { env: {}, timeout: 5_000 }).then(
     ({ stdout }) => stdout.trim().slice(0, 100),

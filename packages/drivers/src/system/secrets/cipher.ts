@@ -4,7 +4,10 @@ const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const HEAD_BYTES = NONCE_BYTES + 16;
 
-/** Nonce, tag and ciphertext in base64. `place` is authenticated, so that the text cannot stand in for another. */
+/**
+ * Returns nonce, tag and ciphertext in base64. `place` is authenticated, so that one ciphertext cannot be substituted
+ * for another.
+ */
 export function encryptFor(key: Buffer, place: string, text: Buffer | string): string {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(place));

@@ -20,8 +20,8 @@ import { onlyThese, withNothing } from '../descriptors.ts';
 const PATH = '/usr/local/bin:/usr/bin:/bin';
 
 /**
- * Runs the operator's command by argv and answers what it prints. Its standard error is discarded: nobody knows the
- * value of a command that failed, so nothing that it wrote could be redacted (F30).
+ * Runs the operator's command by argv and returns its output. Standard error is discarded: after a failure the secret
+ * is unknown, so that text could not be redacted (F30).
  */
 export async function runSecretCommand(
   { name, command: [program = '', ...words], timeoutMs }: CommandSecret,
@@ -55,7 +55,7 @@ export async function runSecretCommand(
     try {
       killGroup(child);
     } catch {
-      // What is left of its group is another user's.
+      // The remaining processes of its group belong to another user.
     }
   };
   const late = `did not end within ${timeoutMs} ms (secret.${name}.timeout_ms in the binding)`;

@@ -5,7 +5,10 @@ import { PathTrust, sharedWith } from '@idunn/kernel/ownership';
 import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { isErrno } from '../errors.ts';
 
-/** Reads a file that no other user can read or replace. A refusal calls it `named`, and never holds a byte of it. */
+/**
+ * Reads a file that no other user can read or replace. A refusal refers to it as `named` and never includes its
+ * content.
+ */
 export async function readSecretFile(file: string, named: string): Promise<Outcome<Buffer>> {
   const untrusted = await new PathTrust().check(file);
   try {

@@ -12,7 +12,7 @@ export interface StoredSecrets extends Pick<SecretStore, 'read'>, Partial<Pick<S
   list(target: string): Promise<readonly { readonly name: string }[]>;
 }
 
-/** What it takes to read secrets. */
+/** The dependencies for reading secrets. */
 export interface SecretSources {
   /** Without one, no secret is stored. */
   readonly secretStore?: StoredSecrets;
@@ -23,7 +23,7 @@ export interface SecretSources {
   readonly carried?: (secret: SecretGrant) => Promise<Buffer | null>;
 }
 
-/** How long the command of a secret is waited for when its last value is at hand, in milliseconds. */
+/** The shortened timeout for a secret's command when a previous value is available. */
 const PATIENCE_MS = 5_000;
 
 export const hurried = (secret: SecretGrant): SecretGrant =>
@@ -32,7 +32,7 @@ export const hurried = (secret: SecretGrant): SecretGrant =>
 /** Commands that run at once for one launch or step. */
 const AT_ONCE = 8;
 
-/** The present value of one secret, whatever its source. A refusal never holds a byte of it. */
+/** The current value of one secret from any source. A refusal never includes the value. */
 export async function readSecret(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
   const read = await readOrCarried(secret, sources);
   const [variable] = secret.variables ?? [];
@@ -40,7 +40,10 @@ export async function readSecret(secret: SecretGrant, sources: SecretSources): P
   return refused(refusal('secret-not-text', `The secret ${secret.name} is not text that ${variable} could hold.`));
 }
 
-/** A command knows the value of today. Where it fails on this machine, the carried one keeps the service up (I9). */
+/**
+ * Prefers a command's current value. If it fails on this machine, the value carried from another one keeps the service
+ * up (I9).
+ */
 async function readOrCarried(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
   const carried = secret.carriedFor === undefined ? null : ((await sources.carried?.(secret)) ?? null);
   if (carried === null) return readSource(secret, sources);
@@ -61,7 +64,7 @@ async function readSource(secret: SecretGrant, sources: SecretSources): Promise<
   return runSecretCommand(secret, environment, sources.timers);
 }
 
-/** Reads every secret; refused with the first that cannot be had. */
+/** Reads every secret, or returns the first refusal. */
 export async function gatherSecrets(
   secrets: readonly SecretGrant[],
   sources: SecretSources,

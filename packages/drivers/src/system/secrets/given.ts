@@ -5,7 +5,7 @@ import type { Vault } from './vault.ts';
 
 export const deletionOf = ({ key }: StoredRecord): Mutation => ({ key, expect: 'any', next: null });
 
-/** The values that activations were given, encrypted, until their logs are scrubbed (F30). */
+/** The secrets given to activations, stored encrypted until their logs are redacted (F30). */
 export interface GivenSecrets {
   keep(target: string, activation: string, values: readonly SecretValue[]): Promise<Outcome<'kept'>>;
   of(activation: string): Promise<Outcome<readonly SecretValue[]>>;

@@ -6,7 +6,7 @@ import { readSecretFile } from './file.ts';
 
 const KEY_BYTES = 32;
 
-/** The newest first. There are several only until a rotation has ended. */
+/** Newest first. There are several only during a rotation. */
 export type MachineKeys = readonly Buffer[];
 
 export const freshKey = (): Buffer => randomBytes(KEY_BYTES);
@@ -22,7 +22,7 @@ export async function readKeys(file: string): Promise<Outcome<MachineKeys>> {
   return keys.every(({ length }) => length === KEY_BYTES) ? ok(keys) : unusable(`${file} is damaged.`);
 }
 
-/** Nothing is encrypted under a key that a loss of power could take away. */
+/** Writes the keys durably, so that nothing is encrypted under a key that a power loss could erase. */
 export async function writeKeys(file: string, keys: MachineKeys): Promise<Outcome<MachineKeys>> {
   const written = await replaceFile(file, keys.map((key) => `${key.toString('base64')}\n`).join(''));
   if (written.kind === 'durable') return ok(keys);
@@ -30,7 +30,7 @@ export async function writeKeys(file: string, keys: MachineKeys): Promise<Outcom
   return refused(refusal('secret-key-unusable', `${file} cannot be written: ${written.because}.`, { remedy }));
 }
 
-/** A ciphertext is bound to its record, so that it cannot stand in for another secret. */
+/** Binds a ciphertext to its record, so that it cannot be substituted for another secret. */
 const placeOf = ({ kind, id }: RecordKey): string => `${kind}/${id}`;
 
 export function encrypt([key]: MachineKeys, place: RecordKey, bytes: Buffer): string {

@@ -16,7 +16,7 @@ const common = {
 export const secretSchema = z.strictObject({
   schema: z.literal('idunn.secret/v1'),
   ...common,
-  /** Counts its values, from 1. */
+  /** Starts at 1 and rises with each new value. */
   version: z.int().positive(),
   changedAtMs: z.number(),
   changedBy: z.string(),

@@ -14,7 +14,7 @@ import { decrypt, encrypt } from './machine-key.ts';
 import { GIVEN_SECRET_KIND, keyIn, SECRET_KIND, type SecretRecord, type SecretValue, secretSchema } from './records.ts';
 import { Vault, type VaultRecords } from './vault.ts';
 
-/** Stored secrets of one target. */
+/** The limit on stored secrets per target. */
 export const SECRETS_LIMIT = 256;
 
 export interface SecretChange {
@@ -30,12 +30,12 @@ export interface SecretStore {
   list(target?: string): Promise<readonly Omit<SecretRecord, 'schema' | 'encrypted'>[]>;
   /** Stores all of the values or none. */
   set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
-  /** Stores those of the values whose name has none. */
+  /** Stores only the values whose names are not set yet. */
   add(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChange>>;
-  /** Removes all that is kept for a target whose processes are gone; answers the names. Safe to repeat. */
+  /** Removes all secrets of a target whose processes are gone, and returns their names. Safe to repeat. */
   removeAll(target: string, by: Requester): Promise<readonly string[]>;
-  /** Replaces the machine's key; answers how many secrets it encrypts. */
+  /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
 }

@@ -17,7 +17,7 @@ const PAGE = 500;
 
 export type VaultRecords = Pick<RecordStore, 'get' | 'list' | 'commit'>;
 
-/** Encrypted records and their key. Work is done in turn, so that none meets a key in the middle of its rotation. */
+/** Encrypted records and their key. Operations are serialized, so that none runs during a key rotation. */
 export class Vault {
   readonly records: VaultRecords;
   readonly #keyFile: string;
@@ -81,8 +81,8 @@ export class Vault {
   }
 
   /**
-   * Encrypts everything under a new key. The old keys stay in the file until the last record is rewritten, so a death
-   * at any point loses nothing (I6). Refused while a stored secret cannot be read: its key may yet be found.
+   * Re-encrypts everything under a new key. The old keys stay in the file until the last record is rewritten, so a
+   * crash loses nothing (I6). Refuses while a stored secret is unreadable, because its key may yet be found.
    */
   async rotateKey(entry: HistoryDraft): Promise<Outcome<number>> {
     const old = await readKeys(this.#keyFile);

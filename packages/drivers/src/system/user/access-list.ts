@@ -12,9 +12,9 @@ const [READ, PASS] = [4, 1];
 type Entry = readonly [tag: number, id: number, rights: number];
 
 /**
- * Keeps the group from writing, and each user of `denied` from everything but as the owner. With an access list
- * `chmod` changes the mask and not the group's rights, and a member of the group never has the rights of others: so no
- * mode undoes this. Other entries stay. False where the file system or the runtime has no access lists.
+ * Sets an access list that stops the group from writing and denies each user in `denied` all access, except as the
+ * owner. The owner's `chmod` cannot undo this: it changes only the mask, and group members never get the rights of
+ * "others". Other entries stay. Returns false if access lists are unsupported.
  */
 export function limitAccess({ path, status }: Pinned, mode: number, denied: readonly number[] = []): boolean {
   const reads = status.isDirectory() || (mode & 0o100) !== 0 ? READ | PASS : READ;

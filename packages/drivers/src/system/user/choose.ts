@@ -2,9 +2,8 @@ import type { LaunchContract, NamedUser, StateContract } from '@idunn/release';
 import type { RunsAs } from './words.ts';
 
 /**
- * The user of a new activation: of two that take turns the one that has been without an activation for longest, so that
- * a candidate is never its incumbent's user. `taken` holds the users of the target's activations that are still kept,
- * eldest first.
+ * Chooses a new activation's user. Of two alternating users it picks the least recently used, so that a candidate never
+ * shares its incumbent's. `taken` lists the users of the target's existing activations, oldest first.
  */
 export function chooseUser(
   { identity }: LaunchContract,

@@ -15,14 +15,14 @@ const CLOSED_TO_ALL_MODE = 0o700;
 const FILE_MODE = 0o640;
 
 /**
- * Opens the state to one user: it owns the databases and the directories afterwards. Whoever owned them before opens
- * nothing any more; what it has open stays open, and is the row's to judge. Safe to repeat, and to begin anew after a
- * crash: the state root is taken first and given last.
+ * Makes one user the owner of the state's databases and directories. The previous owner can open nothing more; files
+ * that it already has open are fenced by the lease row. Safe to repeat after a crash, because the state root is taken
+ * first and handed over last.
  */
 export function openState(state: StateContract, runs: RunsAs): Promise<Outcome<'open'>> {
   const owner = { uid: runs.uid, gid: groupFor(runs) };
   return attempt(state, async () => {
-    // A grant that is repeated takes nothing from its holder, not for a moment (I7).
+    // A repeated grant must not take access from its holder, even briefly (I7).
     if (await isOpenTo(state, runs)) return 'open' as const;
     await walkState(
       state,
@@ -37,8 +37,8 @@ export function openState(state: StateContract, runs: RunsAs): Promise<Outcome<'
 }
 
 /**
- * Closes the state: root owns the directories, and the databases that a candidate can reach. Where two `users` take
- * turns, it stays closed to the one when it is opened to the other.
+ * Closes the state by making root the owner of its directories and of the databases that a candidate can reach. With
+ * two alternating `users`, it stays closed to one while it is open to the other.
  */
 export function closeState(
   state: StateContract,
@@ -57,14 +57,14 @@ export function closeState(
 }
 
 /**
- * Lets a candidate read the databases of an incumbent that lives, and keeps it from writing whatever modes that one
- * gives its files (I1). The incumbent stays their owner.
+ * Lets a candidate read a running incumbent's databases but not write them, whatever modes the incumbent sets (I1). The
+ * incumbent stays their owner.
  */
 export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'readable'>> {
   return attempt(state, async () => {
     const { uid: incumbent } = await stat(state.root);
     await walkState(state, async (entry, part) => {
-      // The incumbent can still put things here: only its own are changed.
+      // The incumbent can still plant files here, so change only those that it owns.
       if (incumbent === runs.uid || entry.status.uid !== incumbent) return;
       await setOwner(entry, { uid: -1, gid: groupFor(runs) }, modeOf(entry));
       const isLimited = limitAccess(entry, modeOf(entry), part === 'files' ? [incumbent, runs.uid] : []);
@@ -75,7 +75,9 @@ export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'re
   });
 }
 
-/** A candidate passes the state root to read its databases, and so reaches whatever else a program has made there. */
+/**
+ * Restricts undeclared files too, because a candidate that traverses the state root to its databases can reach them.
+ */
 async function limitUndeclared(state: StateContract, users: readonly number[]): Promise<void> {
   if (state.lease === 'file') return;
   const declared = new Set<number>();
@@ -85,7 +87,8 @@ async function limitUndeclared(state: StateContract, users: readonly number[]): 
       if (entry === null || entry.status.isSymbolicLink()) continue;
       const { ino, uid, mode } = entry.status;
       if (declared.has(ino) || uid === ROOT || !users.includes(uid)) continue;
-      // What lies below is as open, and too much to walk before each start.
+      // Block a writable directory entirely: its content may be writable too, and walking it before each start is too
+      // slow.
       const isOpen = entry.status.isDirectory() && (mode & 0o022) !== 0;
       if (!limitAccess(entry, mode, isOpen ? users : [])) await chmod(entry.path, mode & (isOpen ? 0o7700 : 0o7755));
     }
@@ -100,7 +103,7 @@ async function limitUndeclared(state: StateContract, users: readonly number[]): 
 const close = (state: StateContract, runs: RunsAs, entry: Pinned, part: StatePart): Promise<void> =>
   setOwner(entry, { uid: ROOT, gid: groupFor(runs) }, closedMode(state, entry, part));
 
-/** A directory of files is nobody's before the grant; databases that carry the lease row are looked at. */
+/** A file store is closed to all before the grant. Databases that carry the lease row stay readable. */
 const closedMode = ({ lease }: StateContract, entry: Pinned, part: StatePart): number =>
   part === 'files' || (part === 'directory' && lease === 'file') ? CLOSED_TO_ALL_MODE : modeOf(entry);
 

@@ -13,19 +13,19 @@ export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid
   await setOwner(top, owner, 0o700);
 }
 
-/** Takes a directory back before the authority deletes in it: its user cannot exchange anything under our hands. */
+/** Makes root the owner of a directory before Idunn deletes in it, so that its user cannot swap entries meanwhile. */
 export async function takeBack(directory: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
   await using top = await pin(directory);
   if (top?.status.isDirectory() === true) await takeDirectory(top);
 }
 
-/** A directory of ours that others pass through without seeing what is in it; only root has others. */
+/** Lets other users traverse a directory without listing it. Only a root daemon has other users. */
 export async function letPass(directory: string): Promise<void> {
   if (process.geteuid?.() === 0) await chmod(directory, 0o711);
 }
 
-/** Whose a directory is; `null` when it is not there. */
+/** A directory's owner; `null` if it is missing. */
 export async function ownerOf(directory: string): Promise<number | null> {
   try {
     return (await lstat(directory)).uid;

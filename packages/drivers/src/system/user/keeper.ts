@@ -4,19 +4,19 @@ import type { StateContract } from '@idunn/release';
 import { closeState, letRead, openState } from './door.ts';
 import type { RunsAs } from './words.ts';
 
-/** Whom one activation's state is opened to. */
+/** An activation's state and the user that gets access to it. */
 export interface StateUser {
   readonly activation: string;
   readonly state: StateContract;
   readonly runs: RunsAs;
 }
 
-/** Whom the row names; `unknown` where it cannot be read. */
+/** The lease holder; `unknown` if the row cannot be read. */
 export type NamedWriter = Evidence<string | null>;
 
 /**
- * Opens and closes states, one step at a time for each state. The lease row says to whom: nothing else is remembered,
- * so that a crash between the row and the files leaves them with root, and a repeat puts them right.
+ * Grants and revokes file access to states, serialized per state. It keeps no memory besides the lease row, so a crash
+ * between the row and the files leaves them owned by root, and a retry fixes that.
  */
 export class StateAccess {
   readonly #lease: Pick<LeasePort, 'read'>;
@@ -26,12 +26,12 @@ export class StateAccess {
     this.#lease = lease;
   }
 
-  /** For whom the row names: called once it does. */
+  /** Gives access to the user. Call it once the lease row names its activation. */
   open({ state, runs }: StateUser): Promise<Outcome<'open'>> {
     return this.#inTurn(state, () => openState(state, runs));
   }
 
-  /** Before a program starts: nobody may write whose activation the row does not name (I1). */
+  /** Before a program starts, ensures that only the lease holder can write (I1). */
   async settle(
     { state, runs }: StateUser,
     lives: (activation: string) => Promise<boolean>,
@@ -45,7 +45,7 @@ export class StateAccess {
     });
   }
 
-  /** Once an activation is gone: its state closes, unless it is somebody else's by now. */
+  /** Closes the state after an activation is gone, unless another one holds the lease by now. */
   end({ activation, state, runs }: StateUser): Promise<Outcome<'closed' | 'kept'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);
@@ -59,7 +59,7 @@ export class StateAccess {
     if (rows.kind !== 'seen') return rows;
     const names = new Set(Object.values(rows.value).map(({ activation }) => activation));
     const [first = null] = names;
-    // A handover that is torn between several stores names nobody.
+    // Rows that disagree, as in an interrupted handover, count as having no holder.
     return { kind: 'seen', value: names.size === 1 ? first : null };
   }
 

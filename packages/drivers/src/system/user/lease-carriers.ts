@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import type { StateContract, StateStore } from '@idunn/release';
 
-/** Every file that Idunn keeps in a state root begins so; no store may. */
+/** The prefix of Idunn's own files in a state root. No store may use it. */
 export const OWN_FILES = '.idunn-';
 
 /**
- * Idunn's own database beside the owner claim, in which the row lives whose program would never compare it. Its name
- * has no ending that a program could look for.
+ * Idunn's own database for the lease row of a program that never checks it. It has no extension, so that a program does
+ * not pick it up.
  */
 export const LEASE_FILE: StateStore = { id: 'lease', kind: 'sqlite', path: `${OWN_FILES}lease` };
 
@@ -14,11 +14,11 @@ export const LEASE_FILE: StateStore = { id: 'lease', kind: 'sqlite', path: `${OW
 export const leaseCarriers = (state: StateContract): readonly StateStore[] =>
   state.lease === 'file' ? [LEASE_FILE] : state.stores.filter(({ kind }) => kind === 'sqlite');
 
-/** Of the carriers that a claim names, those in which this state's rows do not lie any more. */
+/** The databases named in a claim that no longer carry this state's lease row. */
 export function formerCarriers(state: StateContract, claimed: readonly string[]): readonly StateStore[] {
   const other = { ...state, lease: state.lease === 'file' ? 'rows' : 'file' } as const;
   return leaseCarriers(other).filter(({ id }) => claimed.includes(id));
 }
 
-/** Where the row of a lease file lies. */
+/** The path of the lease file. */
 export const leaseFileOf = ({ root }: StateContract): string => join(root, LEASE_FILE.path);

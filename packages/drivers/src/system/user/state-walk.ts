@@ -13,9 +13,9 @@ export type StatePart = 'directory' | 'files' | 'database' | 'lease-file';
 type Visit = (entry: Pinned, part: StatePart) => Promise<void> | void;
 
 /**
- * Visits the state root, its stores and the directories between, as far as they are there. Each is pinned through its
- * directory after that was entered, so no name is looked up twice and no link is followed. Throws where somebody but
- * root could exchange the state root, and for what is not of its declared kind.
+ * Visits the state root, its existing stores and the directories between. Each is pinned through its parent, so no name
+ * is resolved twice and no link is followed. Throws if a user other than root could replace the state root, or if a
+ * store is not of its declared kind.
  */
 export async function walkState(state: StateContract, enter: Visit, leave?: Visit): Promise<void> {
   const untrusted = await new PathTrust(0).checkWayTo(state.root);

@@ -2,22 +2,22 @@ import { chmod, chown, lchown, lstat, readlink } from 'node:fs/promises';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { FileOwner } from '../files.ts';
 
-/** Entries of one tree that are handed over, and directories above one entry: each holds a descriptor. */
+/** Limits on a tree that is handed over: its entries, and its depth, because each level holds a descriptor. */
 const ENTRIES_LIMIT = 1_000_000;
 const DEPTH_LIMIT = 256;
 /** Every bit of a mode but those that let group and others write. */
 const OWNER_WRITES = 0o7755;
 
-/** Owner first: from then on whoever had it cannot change its mode back. */
+/** Changes the owner first, so that the previous owner cannot change the mode back. */
 export async function setOwner({ path }: Pinned, { uid, gid }: FileOwner, mode: number): Promise<void> {
   await chown(path, uid, gid);
   await chmod(path, mode);
 }
 
 /**
- * Gives everything in a directory that was taken to a user, who alone may write it then. Each directory is root's
- * before it is read and is given after its entries, so one whose entries are all given was given whole. A symbolic
- * link is given itself. Throws for a file with several names.
+ * Makes a user the sole writer of everything in a directory that root has taken. Each directory is taken before it is
+ * read and handed over after its entries, so a crash never leaves one that looks complete. Symbolic links are not
+ * followed. Throws for a file with hard links.
  */
 export async function giveEntries(top: Pinned, owner: FileOwner): Promise<void> {
   let entries = 0;
@@ -32,7 +32,7 @@ export async function giveEntries(top: Pinned, owner: FileOwner): Promise<void> 
       if (status.isDirectory()) {
         await using below = await pin(entry);
         if (below === null) continue;
-        // Who reads keeps that, through a crash too; the top keeps them out meanwhile.
+        // Keep the read bits, so that a crash does not lose them. The top directory blocks access meanwhile.
         await setOwner(below, { uid: 0, gid: owner.gid }, status.mode & OWNER_WRITES);
         await giveAll(below, depth + 1);
       } else if (status.nlink !== 1) {

@@ -14,7 +14,7 @@ interface LaunchPaths {
   readonly artifactFile: (artifact: string, path: string) => string;
 }
 
-/** Lets a program's user pass to its activation directory, and refuses if it cannot reach all that it needs. */
+/** Lets a program's user traverse to its activation directory, and refuses if it cannot reach a path that it needs. */
 export async function openWay(context: LaunchPaths, runs: RunsAs | null): Promise<Outcome<'passable'>> {
   const { launch, state, activationDirectory } = context;
   if (runs === null) return ok('passable');

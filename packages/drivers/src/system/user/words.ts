@@ -1,7 +1,7 @@
-/** From util-linux; it becomes the next program, and so keeps pid, group and descriptors. */
+/** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
 export const SETPRIV = '/usr/bin/setpriv';
 
-/** Whom one activation runs as, by number. */
+/** The numeric user and groups of an activation. */
 export interface RunsAs {
   readonly uid: number;
   readonly gid: number;
@@ -9,7 +9,7 @@ export interface RunsAs {
   readonly stateGid: number | null;
 }
 
-/** Words before argv: another user, no group but its own, no capability, and no way back to any. */
+/** The argv prefix that switches user, drops other groups and all capabilities, and forbids regaining them. */
 export function userWords(runs: RunsAs | null): readonly string[] {
   if (runs === null) return [];
   const { uid, gid, stateGid } = runs;

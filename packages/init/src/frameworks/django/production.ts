@@ -2,7 +2,7 @@ import type { Facts } from '../../facts.ts';
 import type { Doubt, Guess, Variable, Wishes } from '../../model.ts';
 import { type DjangoSettings, settingOf, variableOf } from './settings.ts';
 
-/** What production needs beside the project's settings. */
+/** What production needs in addition to the project's settings. */
 export interface Production {
   /** Lines of Python that follow the import of the project's settings. */
   readonly lines: readonly string[];
@@ -23,11 +23,11 @@ export function secretKey(settings: DjangoSettings): Production {
   const found = settingOf(settings, 'SECRET_KEY');
   const name = variableOf(found);
   if (name !== null) return { lines: [], generatedSecrets: [name] };
-  // A key that is drawn at each start would end all sessions in every deployment.
+  // A key generated at each start would end all sessions on every deployment.
   if (found === null || /^["']django-insecure-|^(?:get_random_secret_key|secrets\.token_\w+)\(/.test(found.value))
     return { lines: ["SECRET_KEY = os.environ['SECRET_KEY']"], generatedSecrets: ['SECRET_KEY'] };
   if (!/^["']/.test(found.value)) return { lines: [] };
-  // Existing data may be signed or encrypted with it.
+  // Do not replace the key, because existing data may be signed or encrypted with it.
   const what = `${found.where} holds the SECRET_KEY, so whoever reads the repository can forge sessions`;
   return { lines: [], doubts: [{ what, remedy: 'Read it from os.environ["SECRET_KEY"], and run idunn init again.' }] };
 }
@@ -50,7 +50,7 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
     remedy: `Before you publish it, run idunn init with --domain, or set ${name} with idunn env set.`,
   };
   return {
-    // Also where the project reads the variable, which may expect another separator. Probes use local names.
+    // Set this even if the project reads the variable, because it may expect another separator. Probes use local names.
     lines: [`ALLOWED_HOSTS = [*os.environ['${name}'].split(','), 'localhost', '127.0.0.1', '0.0.0.0']`],
     variables: [{ name, value: domains.join() || '*', why: 'the host names that Django answers for' }],
     doubts: domains.length === 0 ? [any] : [],

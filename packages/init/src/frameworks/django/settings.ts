@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { evidence, type Facts, firstTracked, placeOf, type SourceText, textOf } from '../../facts.ts';
 
-/** The value of a setting as it is written, and where. */
+/** A setting's value as it is written, and its location. */
 export interface DjangoSetting {
   readonly value: string;
   readonly file: string;
@@ -11,7 +11,7 @@ export interface DjangoSetting {
 export interface DjangoSettings {
   /** The module that production uses. */
   readonly module: string;
-  /** Its file, after those that it imports with `*`. Comments are left out. */
+  /** The module's file, preceded by the files that it imports with `*`. Comments are removed. */
   readonly files: readonly SourceText[];
 }
 
@@ -20,13 +20,13 @@ const STRING = /"""[^]*?"""|'''[^]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/
 const STRING_OR_COMMENT = new RegExp(`(${STRING.source})|#.*`, 'g');
 const TOKEN = new RegExp(`${STRING.source}|[^]`, 'g');
 const READS_VARIABLE = /\b(?:environ(?:\.get)?|getenv|env(?:\.\w+)?|config)\s*[([]\s*["']([A-Z]\w*)["']/;
-/** How deep one setting may rest on others. */
+/** How deeply one setting may refer to others. */
 const DEPTH = 8;
 
 const fileOf = (facts: Facts, path: string): string | null =>
   firstTracked(facts, [`${path}.py`, `${path}/__init__.py`]);
 
-/** The settings that wsgi.py or manage.py names, or the module for production beside them. */
+/** The settings that wsgi.py or manage.py names, or the production module next to them. */
 export function djangoSettings(facts: Facts): DjangoSettings | null {
   const entries = ['wsgi.py', 'asgi.py', 'manage.py'].flatMap((name) =>
     facts.texts.filter(({ path }) => posix.basename(path) === name),
@@ -52,7 +52,7 @@ function withImports(facts: Facts, module: string, seen: Set<string>): readonly 
   return [...imported, { path, text }];
 }
 
-/** The expression at the start of a text: up to a comma, line end or bracket that is not its own. */
+/** The expression at the start of a text, up to a comma, newline or bracket that does not belong to it. */
 function expression(text: string): string {
   let depth = 0;
   for (const { 0: token, index } of text.matchAll(TOKEN)) {
@@ -73,7 +73,7 @@ export const valuesAfter = (files: readonly SourceText[], before: RegExp): reado
     })),
   );
 
-/** The last assignment counts. */
+/** The last assignment wins. */
 export const settingOf = ({ files }: DjangoSettings, name: string): DjangoSetting | null =>
   valuesAfter(files, new RegExp(`^[ \\t]*${name}[ \\t]*(?::[^=\\n]+)?=(?!=)\\s*`, 'gm')).at(-1) ?? null;
 
@@ -81,7 +81,9 @@ export const settingOf = ({ files }: DjangoSettings, name: string): DjangoSettin
 export const variableOf = (setting: DjangoSetting | null): string | null =>
   READS_VARIABLE.exec(setting?.value ?? '')?.[1] ?? null;
 
-/** The path that an expression of pathlib or os.path means, from the project's top; `null` where that is unknown. */
+/**
+ * The path that a pathlib or os.path expression evaluates to, relative to the project's top. `null` if it is unknown.
+ */
 export function pathOf(settings: DjangoSettings, { value, file }: DjangoSetting, depth = 0): string | null {
   const parts = (value.match(STRING) ?? []).map((text) => text.slice(1, -1).replace(/^(?:\{\w+\}|%s)/, ''));
   const bare = value.replaceAll(STRING, (text) => /\{\w+\}/.exec(text)?.[0] ?? '');

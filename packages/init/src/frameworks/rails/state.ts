@@ -12,20 +12,20 @@ const Database = z.object({ adapter: z.string().nullish(), database: z.string().
 const Service = z.object({ service: z.string(), root: z.string().optional() });
 const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', trilogy: 'MySQL' };
 
-/** The settings of production without comments. */
+/** The production settings, without comments. */
 export const productionSettings = (facts: Facts): string =>
   ['config/application.rb', 'config/environments/production.rb']
     .map((path) => (textOf(facts, path) ?? '').replaceAll(/^\s*#.*/gm, ''))
     .join('\n');
 
-/** What an ERB tag stands for, without running it: a path below Rails.root, `$NAME` of a variable, or `$` alone. */
+/** Approximates an ERB tag without running it: a path below Rails.root, `$NAME` for a variable, or just `$`. */
 function erbValue(code: string): string {
   const variable = /\bENV\s*(?:\[|\.fetch\s*\(?)\s*["'](\w+)/.exec(code)?.[1];
   if (variable !== undefined || !code.includes('Rails.root')) return `$${variable ?? ''}`;
   return posix.join('.', ...[...code.matchAll(/["']([^"']*)["']/g)].map(([, part = '']) => part));
 }
 
-/** `null` where the file is no YAML once its ERB is taken out. */
+/** `null` if the file is not valid YAML once its ERB is removed. */
 function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> | null {
   const text = (textOf(facts, path) ?? '')
     .replaceAll(/<%=\s*Rails\.env\s*%>/g, 'production')
@@ -71,7 +71,7 @@ export function railsState(facts: Facts): SettingsState & { readonly migrates: b
     const named = inTree((url ?? database ?? '').replace(/^sqlite3:/, ''));
     const path = named ?? `storage/production${name === 'primary' ? '' : `_${name}`}.sqlite3`;
     const because = `${DATABASES} ${named === null ? 'names no file for' : 'names'} the database ${name}`;
-    // Active Storage and further databases come to lie beside it.
+    // Active Storage files and further databases end up in the same directory.
     if (path.startsWith('storage/')) directory('storage', because);
     else withStore(state, { kind: 'sqlite', path: posix.basename(path), mount: path }, because);
     if (named !== null) continue;

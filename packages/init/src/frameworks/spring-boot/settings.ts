@@ -19,7 +19,7 @@ export const springProfile = (facts: Facts): string | null =>
     ENDINGS.some((ending) => textOf(facts, `${resourcesOf(facts)}/application-${name}.${ending}`) !== null),
   ) ?? null;
 
-/** The properties in production. A placeholder stands for its default. Keys have no dashes, and are in lower case. */
+/** The properties in production. A placeholder is replaced by its default. Keys are in lower case, without dashes. */
 export function springSettings(facts: Facts): SpringSettings {
   const profile = springProfile(facts);
   const names = ['application', ...(profile === null ? [] : [`application-${profile}`])];
@@ -55,7 +55,7 @@ function flattened(key: string, value: unknown): readonly Property[] {
   return Object.entries(value ?? {}).flatMap(([name, inner]) => flattened(key === '' ? name : `${key}.${name}`, inner));
 }
 
-/** The database of spring.datasource.url. A variable overrides that property, and so leads to the store. */
+/** The database of spring.datasource.url. A variable overrides that property to point to the store. */
 export function springState(facts: Facts, settings: SpringSettings): SettingsState {
   const state = emptyState();
   const { value = '', file = '' } = settings.get('spring.datasource.url') ?? {};

@@ -59,7 +59,7 @@ function healthOf(facts: Facts, settings: SpringSettings): { readonly path: stri
   }
   if (isTracked(facts, `${resourcesOf(facts)}/static/index.html`))
     return { path: `${context}/`, because: 'static/index.html is there' };
-  // A mapping of the class would stand before the path.
+  // A class-level mapping would prefix the path.
   const plain = sources(facts).filter(({ text }) => !text.includes('@RequestMapping'));
   const mapped = evidence(plain, /@GetMapping\("(\/(?:healthz?|ping|status)?)"\)/);
   return mapped && { path: `${context}${mapped.match[1]}`, because: `${mapped.where} maps it` };

@@ -3,12 +3,12 @@ import { ALONE, type Started } from '../../guess/started.ts';
 import type { BuildStep, ProposedService } from '../../model.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild, type StartCandidate } from '../stack.ts';
 
-/** What a build makes that can be run. */
+/** The runnable output of a build. */
 export interface Product {
   /** The directory that is sealed. */
   readonly directory: string;
   readonly service: Omit<ProposedService, 'artifact' | 'interpreter'>;
-  /** They run after the build. */
+  /** Steps that run after the build. */
   readonly steps: readonly BuildStep[];
   readonly because: string;
 }
@@ -22,7 +22,7 @@ export const buildStep = (id: string, argv: BuildStep['argv']): BuildStep => ({
 
 const OTHER_JARS = ['original-*', '*-plain.jar', '*-sources.jar', '*-javadoc.jar', '*-tests.jar'];
 
-/** A jar's name holds the project's version, so a step copies it to a name that the recipe can keep. */
+/** A jar's name contains the project's version, so a step copies it to a fixed name that the recipe can use. */
 export function oneJar(directory: string, pattern: string, because: string): Product {
   const chosen = ['-maxdepth', '1', '-name', pattern, ...OTHER_JARS.flatMap((name) => ['!', '-name', name])];
   return {
@@ -52,7 +52,7 @@ export function startsOf(product: Product | null): readonly StartCandidate[] {
   return [{ started, because: product.because }];
 }
 
-/** The product alone is sealed. A command of the user's names its files from the top, and so needs the whole tree. */
+/** Seals only the product. A user-supplied command uses paths from the project root, so it needs the whole tree. */
 export function javaBuild(
   facts: Facts,
   { commands }: BuildNeeds,

@@ -14,7 +14,7 @@ const nameOf = (facts: Facts): string =>
 
 type GradleProduct = Product & { readonly task: string; readonly project: string };
 
-/** The task of a project that makes something that runs, and what it makes. */
+/** Finds the project's task that builds something runnable, and that task's output. */
 function productOfProject(project: string, name: string, script: string): GradleProduct | null {
   const by = (task: string): string => `the task ${task} of Gradle makes a program that runs`;
   const inProject = (task: string) => ({ project, task: `${project.replace('/', ':')}${task}` });
@@ -55,7 +55,8 @@ export const gradle: Stack = {
     const program = hasWrapper ? (['sh', 'gradlew'] as const) : (['gradle'] as const);
     const task = product?.task ?? 'assemble';
     return javaBuild(facts, needs, product, {
-      // Java takes its home from the user's account and not from HOME, so the build names where the downloads go.
+      // Java takes its home directory from the user account, not from HOME, so the build sets the download directory
+      // explicitly.
       steps: [buildStep('build', [...program, '--no-daemon', '--gradle-user-home', '.gradle-home', task])],
       registries: [
         'repo.maven.apache.org',

@@ -3,7 +3,10 @@ import { cached, uncached } from '../../guess/install-cache.ts';
 import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
-/** Java takes its home from the user's account and not from HOME, so the build names where the downloads go. */
+/**
+ * Java takes its home directory from the user account, not from HOME, so the build sets the download directory
+ * explicitly.
+ */
 const FLAGS = ['--batch-mode', '--no-transfer-progress', '-Dmaven.repo.local=.m2'];
 
 const pomOf = (facts: Facts): string => (textOf(facts, 'pom.xml') ?? '').replaceAll(/<!--[^]*?-->/g, '');

@@ -1,11 +1,11 @@
 import type { Facts } from '../../facts.ts';
 import type { BuildStep } from '../../model.ts';
 
-/** A package manager for package.json. The words are those after its program's name. */
+/** A package manager for package.json. The string arrays are arguments to its program. */
 export interface PackageManager {
   readonly program: string;
   readonly lockfiles: readonly string[];
-  /** Tells it from another with the same lockfile. `files` are those beside the lockfile. */
+  /** Distinguishes this manager from another with the same lockfile. `files` are the files next to the lockfile. */
   readonly isUsed?: (facts: Facts, files: readonly string[]) => boolean;
   /** Installs everything that the lockfile pins. */
   readonly whole: readonly string[];
@@ -13,7 +13,7 @@ export interface PackageManager {
   readonly serving: readonly string[];
   /** Removes what only the build needed; `null` if it cannot. */
   readonly prune: readonly string[] | null;
-  /** The files beside manifest and lockfile that an installation reads. */
+  /** The files that an install reads, in addition to the manifest and lockfile. */
   readonly settings: readonly string[];
   /** Why node_modules cannot be reused by another build; `null` if it can. */
   readonly whyUncached?: (facts: Facts, isPruned: boolean) => string | null;

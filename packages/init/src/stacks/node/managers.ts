@@ -11,7 +11,10 @@ export const MANAGERS: readonly PackageManager[] = [npm, pnpm, yarnBerry, yarn, 
 
 export const LOCKFILES: readonly string[] = MANAGERS.flatMap(({ lockfiles }) => lockfiles);
 
-/** The one whose lockfile is committed. Between several, and without any, `packageManager` decides, and then npm. */
+/**
+ * Picks the manager whose lockfile is committed. With several lockfiles or none, the `packageManager` field decides,
+ * and npm is the fallback.
+ */
 export function packageManager(facts: Facts): PackageManager & { readonly locked: boolean } {
   const files = facts.workspace?.rootFiles ?? facts.tracked;
   const named = String((facts.workspace?.root.manifest ?? manifestOf(facts))?.packageManager).split('@')[0];

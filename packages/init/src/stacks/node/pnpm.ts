@@ -1,6 +1,6 @@
 import type { PackageManager } from './manager.ts';
 
-/** Without the setting, node_modules/.bin holds shell scripts that name the directory of the build. */
+/** Without this setting, node_modules/.bin holds shell scripts that contain the path of the build directory. */
 const INSTALL = ['install', '--frozen-lockfile', '--config.prefer-symlinked-executables=true'];
 
 export const pnpm: PackageManager = {
@@ -8,7 +8,7 @@ export const pnpm: PackageManager = {
   lockfiles: ['pnpm-lock.yaml'],
   whole: INSTALL,
   serving: [...INSTALL, '--prod'],
-  // pnpm prune covers only the root of a workspace. An installation asks before it removes packages.
+  // `pnpm prune` covers only the root of a workspace. `pnpm install` asks for confirmation before it removes packages.
   prune: [...INSTALL, '--prod', '--config.confirmModulesPurge=false'],
   settings: ['.npmrc', 'pnpm-workspace.yaml'],
   whyUncached: () => 'pnpm ties node_modules to the place where it was made',

@@ -31,7 +31,7 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
   const build = scriptOf(facts, 'build');
   const test =
     sealed === 'output' || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
-  // These scripts run in every installation, and commonly start a program for development.
+  // These scripts run on every install, and often start a development tool.
   const hooks = ['prepare', 'postinstall'].some((name) => scriptOf(facts, name) !== null);
   const whole =
     development && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
@@ -80,7 +80,7 @@ const NATIVE = /^(?:(?:better-|connect-)?sqlite3|bcrypt|argon2|canvas|node-pty|r
 const isNative = (facts: Facts): boolean =>
   Object.keys(manifestOf(facts)?.dependencies ?? {}).some((name) => NATIVE.test(name));
 
-/** Without this variable, node-gyp downloads Node's headers from a host that is no registry. */
+/** Without this variable, node-gyp downloads Node's headers from a host that is not a package registry. */
 function headers(facts: Facts): Readonly<Record<string, string>> {
   return isNative(facts) && facts.nodeDirectory !== undefined ? { npm_config_nodedir: facts.nodeDirectory } : {};
 }
@@ -88,7 +88,7 @@ function headers(facts: Facts): Readonly<Record<string, string>> {
 function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {
   const words = plainWords(command);
   const hasHooks = ['pre', 'post'].some((when) => scriptOf(facts, `${when}${name}`) !== null);
-  // A plain `node …` needs nothing around it.
+  // A plain `node …` command runs directly, without the package manager.
   if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];
   // `bun test` is Bun's own test runner, not the script.
   return commandOf(manager, name === 'test' && manager.program !== 'bun' ? [name] : ['run', name]);

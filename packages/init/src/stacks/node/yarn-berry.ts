@@ -11,7 +11,7 @@ export const yarnBerry: PackageManager = {
     /^yarn@(?!1\.)/.test(String((facts.workspace?.root.manifest ?? manifestOf(facts))?.packageManager)) ||
     /^__metadata:/m.test(textOf(facts, 'yarn.lock') ?? ''),
   whole: ['install', '--immutable'],
-  // Before Yarn 4, leaving out the packages for development needs a plugin.
+  // Before Yarn 4, omitting dev dependencies needs a plugin.
   serving: ['install', '--immutable'],
   prune: null,
   settings: [],

@@ -5,7 +5,7 @@ const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn'];
 /** `init` knows no command for these, so they count only if a Procfile starts the program. */
 const OTHER_SERVERS = ['granian', 'uwsgi'];
 
-/** A package that a new project lacks for production, at an exact version. */
+/** A package that a new project needs for production but does not list, pinned to an exact version. */
 export interface Added {
   readonly name: string;
   readonly requirement: string;
@@ -13,7 +13,7 @@ export interface Added {
 
 const added = (name: string, version: string): Added => ({ name, requirement: `${name}==${version}` });
 
-/** What the build installs beside the project's own packages. */
+/** The packages that the build installs in addition to the project's own. */
 export function addedPackages(facts: Facts): readonly Added[] {
   const own = needed(facts);
   const hasServer = [...SERVERS, ...(isTracked(facts, 'Procfile') ? OTHER_SERVERS : [])].some((name) =>

@@ -10,7 +10,7 @@ import { versionDoubts } from './version.ts';
 /** Where the packages are installed: by `pip install --target`, or as a virtual environment. */
 type Place = 'packages' | '.venv';
 
-/** Packages whose program has another name. */
+/** Maps a program to its package, where the names differ. */
 const PACKAGES: Readonly<Record<string, string>> = { 'waitress-serve': 'waitress', 'django-admin': 'django' };
 
 export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildStep['cache'] | null): BuildStep => ({
@@ -66,7 +66,10 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
   };
 }
 
-/** The scripts of a virtual environment name the path at which it was built. Only a shell starts them by that line. */
+/**
+ * The shebang lines of a virtual environment's scripts contain the path where it was built. Only a shell uses that line
+ * to start them.
+ */
 const RELOCATE = installStep('relocate', [
   'python3',
   '-c',
@@ -79,7 +82,7 @@ const RELOCATE = installStep('relocate', [
   ].join('\n'),
 ]);
 
-/** Debian has no `python`, and a virtual environment has its own. */
+/** Adds a `python` command, which Debian lacks. A virtual environment already has one. */
 const PYTHON = installStep('python', [
   'python3',
   '-c',
@@ -107,7 +110,7 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
     const value = paths.map((path) => `{artifact:app}/${path}`).join(':');
     variables.push({ name: 'PYTHONPATH', value, why: 'where Python finds the packages' });
   }
-  // A user base has the layout of a virtual environment, and works with the interpreter that the binding admits.
+  // A user base has the same layout as a virtual environment, and works with the interpreter that the binding allows.
   if (isVenv) variables.push({ name: 'PYTHONUSERBASE', value: '{artifact:app}/.venv', why: 'the virtual environment' });
   const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
   const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
@@ -118,7 +121,7 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
     doubts: [...versionDoubts(facts), ...own.doubts, ...added],
     variables,
     buildVariables: {
-      // With it, Python checks compiled files by hash. Sealing changes the times by which it would check them.
+      // Makes Python validate compiled files by hash. It would otherwise use modification times, which sealing changes.
       ...(installs ? { SOURCE_DATE_EPOCH: '315532800' } : {}),
       ...(paths.length > 0 ? { PYTHONPATH: paths.join(':') } : {}),
       ...(isVenv ? { PYTHONUSERBASE: place } : {}),

@@ -8,14 +8,17 @@ import { pyprojectOf, requirementFiles } from './requirements.ts';
 
 type Tool = 'uv' | 'poetry';
 
-/** A project that also exports a requirements.txt is built by pip on a machine that lacks its tool. */
+/** If a project also exports a requirements.txt and the machine lacks the project's tool, pip builds it. */
 export function isManagedBy(facts: Facts, tool: Tool): boolean {
   const isLocked = isTracked(facts, `${tool}.lock`);
   if (requirementFiles(facts).length > 0) return isLocked && typeof facts.programs[tool] === 'string';
   return isLocked || pyprojectOf(facts).tool?.[tool] !== undefined;
 }
 
-/** The steps that fill .venv: `sync` installs the project's packages, and `add` those that it lacks. */
+/**
+ * The steps that fill .venv. `sync` installs the project's packages, and `add` installs those that the project does not
+ * list.
+ */
 export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): GuessedSteps {
   const lockfile = `${tool}.lock`;
   const isLocked = isTracked(facts, lockfile);

@@ -28,7 +28,7 @@ function install(facts: Facts): StackBuild {
   const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
   const own = file === undefined ? (isPackage ? ['.'] : projectRequirements(facts)) : ['-r', file.path];
   const added = addedPackages(facts).map(({ requirement }) => requirement);
-  // Where one requirement has a hash, pip refuses all that have none.
+  // If one requirement has a hash, pip rejects every requirement that has none.
   const isApart = added.length > 0 && file?.text.includes('--hash') === true;
   const { cache, guess } = cacheOf(facts);
   return {
@@ -58,7 +58,7 @@ function cacheOf(facts: Facts): InstallCache {
       .find((line) => line !== '' && !PINNED.test(line) && !HARMLESS.test(line));
     if (loose !== undefined) return uncached(`"${loose.split(/\s+/)[0]}" in ${path} is no exact version`);
   }
-  // The output takes the place of whatever the source has there.
+  // The cached output would replace any source files in that directory.
   if (facts.tracked.some((path) => path.startsWith('packages/'))) return uncached('packages/ holds source too');
   return cached([files[0].path], 'packages', `${files[0].path} names exact versions`);
 }

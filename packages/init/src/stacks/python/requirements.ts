@@ -22,7 +22,9 @@ const Pyproject = z.object({
 });
 const WithExtras = z.object({ extras: z.array(z.string()) });
 
-/** Empty where pyproject.toml is missing or faulty; the installer reports a fault with its place. */
+/**
+ * Returns an empty object if pyproject.toml is missing or invalid. The installer reports the error with its location.
+ */
 export function pyprojectOf(facts: Facts): z.infer<typeof Pyproject> {
   try {
     return Pyproject.parse(parse(textOf(facts, 'pyproject.toml') ?? ''));

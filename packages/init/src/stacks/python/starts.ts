@@ -4,7 +4,7 @@ import { installed } from './added.ts';
 
 const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main__.py', 'src/main.py', 'src/app.py'];
 
-/** The variable that holds an application, as made by one of these calls. */
+/** Matches the assignment of an application, created by one of these calls, to a variable. */
 const made = (calls: string): RegExp =>
   new RegExp(`^(\\w+)(?:\\s*:\\s*\\w+)?\\s*=\\s*(?:\\w+\\.)?(?:${calls})\\(`, 'm');
 const WSGI = made('get_wsgi_application|Flask');
@@ -14,7 +14,7 @@ const FACTORY = /^def (create_app)\(/m;
 const BIND = ['--bind', '{host}:{port}'];
 const HOST_AND_PORT = ['--host', '{host}', '--port', '{port}'];
 
-/** Packages that serve an application, what each takes, and its command. */
+/** Application servers: the package name, the kind of application that it serves, and its command. */
 const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: string[]])[] = [
   ['gunicorn', WSGI, 'gunicorn', ...BIND],
   ['uvicorn', ASGI, 'uvicorn', ...HOST_AND_PORT],
@@ -48,7 +48,7 @@ function moduleOf(facts: Facts, where: string): string {
   return (hasSourceRoot(facts) ? module.replace(/^src\//, '') : module).replaceAll('/', '.');
 }
 
-/** The application of the repository under a server that is installed. */
+/** Commands that run the repository's application under an installed server. */
 export function served(facts: Facts): readonly StartCandidate[] {
   const packages = installed(facts);
   const code = sources(facts).filter(({ path }) => path.endsWith('.py'));
@@ -64,7 +64,7 @@ export function served(facts: Facts): readonly StartCandidate[] {
   });
 }
 
-/** An application under its server, or a file that is run. */
+/** Start candidates: an application under its server, or a script that is run directly. */
 export function pythonStarts(facts: Facts): readonly StartCandidate[] {
   const named = firstTracked(facts, ENTRIES);
   const scripts = sources(facts).filter(({ path }) => path.endsWith('.py') && path !== 'manage.py');

@@ -4,7 +4,7 @@ import type { Doubt } from '../../model.ts';
 /** The lowest version that `requires-python`, or Poetry's `python`, allows. */
 const LOWEST = /^\s*(?:requires-)?python\s*=\s*["'](?:[^"'\n]*,\s*)?(?:>=|~=|==|\^|~)\s*3\.(\d+)/m;
 
-/** The machine's Python is older than the project allows. */
+/** Warns if the machine's Python is older than the project allows. */
 export function versionDoubts(facts: Facts): readonly Doubt[] {
   const wanted = LOWEST.exec(textOf(facts, 'pyproject.toml') ?? '')?.[1];
   const { pythonVersion } = facts;

@@ -7,7 +7,7 @@ import type { Named } from '../stores.ts';
 
 const MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 
-/** A file of any name may be a database: its first bytes tell. */
+/** Detects a database by its first bytes, because it may have any file name. */
 export function isDatabase(path: string): boolean {
   try {
     if (!statSync(path).isFile()) return false;
@@ -22,14 +22,15 @@ export function isDatabase(path: string): boolean {
 }
 
 const DATA_NAME = /DATA|STATE|STOR|UPLOAD|MEDIA|FILES|ATTACH|BLOB/i;
-/** Directories that belong to the machine or to a person, whatever a service keeps in them. */
+/** Directories that belong to the machine or to a user, even if a service keeps data in them. */
 const SHARED =
   /^(?:\/[^/]*|\/(?:home|var|usr|mnt|media)\/[^/]+|\/(?:usr|proc|sys|dev|run)\/.*|.*\/\.(?:local(?:\/\w+)?|config))$/;
 const NO_DATA = /^(?:\..*|node_modules|venv|__pycache__|lost\+found|deployment)$|-(?:wal|shm|journal)$|\.before-adopt-/;
 
 /**
- * Finds the databases that a service has open or is told of: many open theirs only for a request. The directory of a
- * database is data too, unless it holds more than the service's data, because uploads usually lie there.
+ * Finds the databases that a service has open or is configured with, since many services open theirs only per request.
+ * A database's directory also counts as data, because uploads are usually stored there, unless it holds more than the
+ * service's data.
  */
 export function findData(service: Service, facts: Facts | null, named: Named): Data {
   const { argv, environment, directory } = service;
@@ -43,7 +44,7 @@ export function findData(service: Service, facts: Facts | null, named: Named): D
   const paths = new Map<string, string>();
   const told: string[] = [];
   for (const [name, word] of words) {
-    // A plain word such as `data` is a path only where its name says so.
+    // A bare value such as `data` counts as a path only if the variable or option name suggests that.
     const isPath = (text: string): boolean => DATA_NAME.test(name) || /[/.]/.test(text);
     const text = pathsIn(word).find(([, one]) => isPath(one) && existsSync(resolve(directory, one)))?.[1];
     if (text === undefined) continue;

@@ -3,7 +3,7 @@ import { SocketAddress } from 'node:net';
 import type { AdoptedStore } from '@idunn/client';
 import { isWithin, type Listen } from '../service.ts';
 
-/** A process may end at any moment, or not be ours to see. */
+/** A process may exit at any moment, or be hidden from this user. */
 function orElse<T>(read: () => T, otherwise: T): T {
   try {
     return read();
@@ -16,7 +16,7 @@ const textOf = (pid: number, name: string): string => orElse(() => readFileSync(
 
 const everyProcess = (): readonly number[] => readdirSync('/proc').map(Number).filter(Number.isInteger);
 
-/** The living processes of a control group and of the groups below it. */
+/** The live processes of a control group and of its descendants. */
 export const processesIn = (controlGroup: string): readonly number[] =>
   everyProcess().filter((pid) => {
     const groups = [...textOf(pid, 'cgroup').matchAll(/^\d+:(?:name=systemd)?:(.*)$/gm)];
@@ -35,7 +35,7 @@ export const openFilesOf = (pid: number): readonly OpenFile[] =>
     return { descriptor, path: orElse(() => readlinkSync(descriptor), '') };
   });
 
-/** The same for every name of one file; `null` if there is none. */
+/** An id that is the same for every path to one file. `null` if the file does not exist. */
 export const identityOf = (path: string): string | null =>
   orElse(() => {
     const { dev, ino } = statSync(path, { bigint: true });
@@ -44,16 +44,20 @@ export const identityOf = (path: string): string | null =>
 
 export interface Holder {
   readonly pid: number;
-  /** Who holds what, in words. */
+  /** A description of which process holds which file. */
   readonly says: string;
 }
 
-/** Whoever has one of the databases open, or writes a file of a store. A proxy that reads an upload does no harm. */
+/**
+ * The processes that have one of the databases open, or write to a store's file. A proxy that only reads an upload is
+ * harmless.
+ */
 export function holdersOf(databases: readonly string[], stores: readonly AdoptedStore[]): readonly Holder[] {
   const identities = new Set(databases.flatMap((path) => identityOf(path) ?? []));
   const writes = (descriptor: string): boolean => orElse(() => (lstatSync(descriptor).mode & 0o200) !== 0, false);
   const names = new Set(databases.map((path) => path.slice(path.lastIndexOf('/'))));
-  // By identity, since a container has other paths. Other files are not looked at: their mount may hang.
+  // Compare by identity, because a container sees different paths. Other files are not examined, because their mount
+  // may hang.
   const holds = ({ descriptor, path }: OpenFile): boolean =>
     names.has(path.slice(path.lastIndexOf('/')))
       ? identities.has(identityOf(descriptor) ?? '')
@@ -83,7 +87,10 @@ function hostOf(bytes: Buffer): string {
   return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=.*\.)/, '');
 }
 
-/** Changes with every write to one of the databases. Opening one leaves an empty log, which does not count. */
+/**
+ * A fingerprint that changes with every write to one of the databases. The empty log left by opening a database does
+ * not count.
+ */
 export const stampOf = (databases: readonly string[]): string =>
   databases
     .flatMap((path) => [path, `${path}-wal`])
@@ -93,7 +100,7 @@ export const stampOf = (databases: readonly string[]): string =>
 
 export const ownCommand = (): readonly string[] => [process.execPath, ...process.execArgv, ...process.argv.slice(1, 2)];
 
-/** Asked for by the command, so that a connection that drops does not end it between two steps. */
+/** Ignores SIGHUP and output errors, so that a dropped connection does not stop the command between two steps. */
 export function surviveHangUp(): void {
   process.on('SIGHUP', () => {});
   for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});

@@ -41,20 +41,26 @@ export async function readService(unit: UnitName, properties: Properties): Promi
   });
 }
 
-/** The process has the exact words, unless it has written a title over them. The unit's are joined by spaces. */
+/**
+ * The process has the exact arguments, unless it has overwritten them with a title. The unit's arguments are joined by
+ * spaces.
+ */
 function commandOf(running: readonly string[], { ExecStart = '' }: Properties): readonly string[] {
   const declared = /argv\[\]=(.*?) ; ignore_errors=/.exec(ExecStart)?.[1]?.split(' ') ?? running;
   const isTitle = running.length === 1 && !running[0]?.startsWith('/');
   return isTitle ? declared : running;
 }
 
-/** What systemd or a shell says about itself, and what Idunn reserves. */
+/** Variables that systemd or a shell sets about itself, and those that Idunn reserves. */
 const NOT_ITS_OWN = new RegExp(
   '^(?:INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_\\w+|NOTIFY_SOCKET|WATCHDOG_\\w+|MEMORY_PRESSURE_\\w+|MANAGERPID\\w*|' +
     '(?:RUNTIME|CREDENTIALS)_DIRECTORY|XDG_\\w+|DBUS_\\w+|LOGNAME|USER|SHELL|HOME|(?:OLD)?PWD|SHLVL|_|IDUNN_\\w+)$',
 );
 
-/** The process's own variables count. The files add those that a title has overwritten, or that dotenv loads. */
+/**
+ * The process's own variables take precedence. The files add those that a process title has overwritten, or that dotenv
+ * loads.
+ */
 async function environmentOf(
   environ: string,
   properties: Properties,

@@ -11,7 +11,7 @@ export class Adoptions {
     this.#directory = join(state, 'adoptions');
   }
 
-  /** One command at a time moves a unit. */
+  /** Only one command at a time may move a unit. */
   async lock(): Promise<LockAttempt> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     return holdLock(join(this.#directory, 'lock'));

@@ -8,7 +8,10 @@ import type { InstallEnvironment } from '../../system/context.ts';
 import { listOf } from '../fitness.ts';
 import { commandOf, type Properties, systemctlOf, type UnitName } from '../service.ts';
 
-/** In a session of its own: Ctrl-C and a hang-up go to the terminal's whole group. Throws with what it said. */
+/**
+ * Runs a program in its own session, because Ctrl-C and a hang-up reach the terminal's whole process group. On failure,
+ * throws with its error output.
+ */
 async function runApart(name: string, program: string, argv: readonly string[]): Promise<string> {
   const child = spawn(program, argv, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   const [out, said, [code, signal]] = await Promise.all([
@@ -20,7 +23,7 @@ async function runApart(name: string, program: string, argv: readonly string[]):
   throw new Error(`${name}: ${said.trim().replace(/\.$/, '') || `it ended with ${code ?? signal}`}`);
 }
 
-/** Runs a verb of systemctl for the unit's manager. */
+/** Runs a systemctl command against the unit's manager. */
 export function systemctl(unit: UnitName, ...words: readonly string[]): Promise<string> {
   const argv = [...(unit.user ? ['--user'] : []), '--no-ask-password', '--no-pager', ...words];
   return runApart(`${systemctlOf(unit)} ${words[0]}`, 'systemctl', argv);
@@ -47,8 +50,8 @@ export const isBarred = (properties: Properties): boolean =>
   listOf(properties, 'DropInPaths').some((path) => path.includes(`/${DROP_IN}`));
 
 /**
- * Keeps everything from starting the unit: a boot, a timer, another unit, a person. A mask could not, where the unit's
- * own file is in /etc. The running process is not touched.
+ * Prevents every start of the unit, whether by a boot, a timer, another unit or a user. A mask cannot do that if the
+ * unit's own file is in /etc. The running process is not affected.
  */
 export async function bar(file: string, unit: UnitName, target: string): Promise<void> {
   const { KillMode } = await show(unit);

@@ -3,10 +3,13 @@ import { MAX_WAITING } from '../limits.ts';
 import { type CommitResult, StoreFault } from '../port.ts';
 import type { OperationName, Operations, ThreadAnswer, ThreadData, ThreadMessage, ThreadRequest } from './protocol.ts';
 
-/** The way to the store's thread: requests wait while a turn is carried out, then go together as the next one. */
+/**
+ * The connection to the store's thread. Requests queue while the thread works on a turn, and are then sent together as
+ * the next turn.
+ */
 export interface ThreadConnection {
   ask<Name extends OperationName>(name: Name, details: Operations[Name]['ask']): Promise<Operations[Name]['answer']>;
-  /** Resolves when the thread has ended. */
+  /** Resolves when the thread has exited. */
   ended(): Promise<void>;
 }
 
@@ -16,7 +19,7 @@ interface Waiting {
   readonly reject: (fault: StoreFault) => void;
 }
 
-/** Starts the thread and resolves when it holds the lock and the store is whole. Throws `StoreFault`. */
+/** Starts the thread and resolves once it holds the lock and has checked the store. Throws `StoreFault`. */
 export async function connect(data: ThreadData, thread: URL = storeThread()): Promise<ThreadConnection> {
   const worker = new Worker(thread, { workerData: data });
   const ended = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
@@ -41,7 +44,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
     else one?.reject(new StoreFault(answer.fault.code, answer.fault.message));
   };
 
-  /** What was sent may have happened, what was not has not. */
+  /** Requests that were sent may have taken effect. Queued ones have not. */
   const lose = (because: string): void => {
     gone = because;
     const unknown: CommitResult = { kind: 'unknown', because };
@@ -99,6 +102,6 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
   };
 }
 
-/** The thread's module beside this one, in source as in the published form. */
+/** The thread's module is next to this one, both in the source and in the published package. */
 const storeThread = (): URL =>
   new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './thread.js', import.meta.url);

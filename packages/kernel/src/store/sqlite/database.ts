@@ -36,7 +36,7 @@ export type BatchResult = CommitResult | StoreFault;
 
 /** The database behind the store, used from its one thread. */
 export interface Database {
-  /** Applies batches in order, each whole or not at all, with one sync of the disk for all of them. */
+  /** Applies batches in order, each atomically, with one disk sync for all of them. */
   commit(batches: readonly EncodedBatch[]): readonly BatchResult[];
   get(key: RecordKey): RecordRow | null;
   list(query: ListQuery): readonly RecordRow[];
@@ -44,7 +44,7 @@ export interface Database {
   stateVersion(): number;
   /** Reads the chain page by page; other operations go on between the pages. */
   verifyHistory(): Promise<number>;
-  /** Copies the store as it is into a new file, checked and durable. */
+  /** Copies the current store into a new file, then verifies and syncs the copy. */
   backup(file: string): Promise<void>;
   close(): void;
 }
@@ -87,7 +87,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
     };
   };
 
-  /** After an uncertain write only the file itself knows: it is read again from the disk, or no longer at all. */
+  /** After an uncertain write, only the file shows the result. Reopen it, or leave the store closed. */
   const reopen = (): void => {
     open.close();
     try {
@@ -133,7 +133,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
     try {
       return together(batches);
     } catch (error) {
-      // One batch that the disk refuses takes no other down with it.
+      // Retry one by one, so that a batch that cannot be written does not fail the others.
       return batches.length > 1 ? batches.flatMap((batch) => commit([batch])) : [writeFault(error)];
     }
   };
@@ -145,7 +145,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
       return row === undefined ? null : rowOf(row);
     },
     list: ({ space, kind, prefix, after, limit }) =>
-      // Ids are visible ASCII, so DEL sorts behind every id that has the prefix.
+      // Ids are visible ASCII, so DEL sorts after every id with the prefix.
       statements.list.all(space, kind, prefix, `${prefix}\x7f`, after, limit).map(rowOf),
     history: ({ subject, after, limit, newestFirst }) =>
       statements.history[newestFirst ? 'newest' : 'oldest'][subject === null ? 'ofAll' : 'ofOne']
@@ -180,7 +180,10 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
   };
 }
 
-/** One long read transaction of a connection of its own: what is written meanwhile neither enters nor disturbs it. */
+/**
+ * Copies in one long read transaction on a separate connection. Concurrent writes neither enter the copy nor disturb
+ * it.
+ */
 async function copy(file: string, to: string): Promise<void> {
   const source = new DatabaseSync(file, { readOnly: true });
   try {

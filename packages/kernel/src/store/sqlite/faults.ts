@@ -2,7 +2,7 @@ import { StoreFault } from '../port.ts';
 
 const SQLITE_BUSY = 5;
 const SQLITE_FULL = 13;
-/** PERM, READONLY, IOERR, FULL, CANTOPEN: they tell of the disk and its mount, and nothing of the records. */
+/** PERM, READONLY, IOERR, FULL, CANTOPEN: these point to the disk or its mount, not to damaged records. */
 const OF_THE_DISK: ReadonlySet<number | null> = new Set([3, 8, 10, SQLITE_FULL, 14]);
 
 /** SQLite's primary result code of an error, or `null` when it is another kind of error. */
@@ -15,7 +15,7 @@ export function resultCodeOf(error: unknown): number | null {
 export const isBusy = (error: unknown): boolean => resultCodeOf(error) === SQLITE_BUSY;
 export const isFull = (error: unknown): boolean => resultCodeOf(error) === SQLITE_FULL;
 
-/** What a failed write means to the caller: a full disk is named, everything else is a write that failed. */
+/** Converts a write error to `store-full` for a full disk, and otherwise to `store-write-failed`. */
 export function writeFault(cause: unknown): StoreFault {
   if (cause instanceof StoreFault) return cause;
   return isFull(cause)
@@ -23,11 +23,14 @@ export function writeFault(cause: unknown): StoreFault {
     : new StoreFault('store-write-failed', `The record store could not be written: ${messageOf(cause)}.`, { cause });
 }
 
-/** What a failed opening means to the caller: only records that were seen to be damaged are to be put back (I10). */
+/**
+ * Converts an error from opening the store. A disk error must not count as damage, because only damaged records should
+ * be restored (I10).
+ */
 export const openFault = (cause: unknown): StoreFault =>
   OF_THE_DISK.has(resultCodeOf(cause)) ? writeFault(cause) : readFault(cause);
 
-/** What a failed read means to the caller. */
+/** Converts a read error to a `StoreFault`. */
 export function readFault(cause: unknown): StoreFault {
   if (cause instanceof StoreFault) return cause;
   return new StoreFault('store-unreadable', `The record store cannot be read: ${messageOf(cause)}.`, { cause });

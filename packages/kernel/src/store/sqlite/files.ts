@@ -2,8 +2,8 @@ import { closeSync, existsSync, fsyncSync, linkSync, openSync, unlinkSync } from
 import { dirname } from 'node:path';
 
 /**
- * Creates an empty file that only its owner can read, unless it is there. A file that is there is not opened: closing
- * it again would end SQLite's locks on it in this process.
+ * Creates an empty file that only its owner can read, unless it exists. An existing file is not opened, because closing
+ * it would release this process's SQLite locks on it.
  */
 export function createPrivateFile(file: string): void {
   try {
@@ -13,7 +13,7 @@ export function createPrivateFile(file: string): void {
   }
 }
 
-/** Gives a finished, closed file its durable name, unless the name is taken: then it throws. */
+/** Durably gives a finished, closed file its final name. Throws if the name is taken. */
 export function publishFile(draft: string, file: string): void {
   sync(draft);
   linkSync(draft, file);

@@ -3,26 +3,26 @@ import { StoreFault } from '../port.ts';
 import { isBusy } from './faults.ts';
 import { createPrivateFile } from './files.ts';
 
-/** Who holds a store, for the message that the next one gets. */
+/** The holder of a store's lock, for the error message that other processes get. */
 export interface LockHolder {
   readonly pid: number;
   /** ISO 8601. */
   readonly since: string;
 }
 
-/** The right to be the one daemon of a store, until `release` or the end of the process, however it ends. */
+/** Makes this process the store's only daemon, until `release` or until the process exits for any reason. */
 export interface StoreLock {
-  /** True when the store was there under this lock before: one that is gone now has been lost (F28). */
+  /** Whether a store existed under this lock before. If it is missing now, it was lost (F28). */
   readonly storeWasHere: boolean;
-  /** Remembers that the store is there from now on. */
+  /** Records that the store now exists. */
   rememberStore(): void;
   release(): void;
 }
 
 /**
- * Takes the lock of a store: a reserved write transaction on a small database of its own, which the kernel ends with
- * the process. The holder's name is committed first, so others can read it beside the transaction that is held.
- * Nothing else may open this file: closing any descriptor of it would end the lock. Throws `StoreFault` `store-locked`.
+ * Locks a store by holding a reserved write transaction on a small separate database. The kernel releases it when the
+ * process exits. The holder's name is committed first, so that others can read it during that transaction. Nothing else
+ * may open this file: closing any descriptor of it would release the lock. Throws `StoreFault` `store-locked`.
  */
 export function takeLock(file: string, holder: LockHolder): StoreLock {
   createPrivateFile(file);
@@ -31,7 +31,7 @@ export function takeLock(file: string, holder: LockHolder): StoreLock {
     database.prepare(statement).run(...values);
     database.exec('COMMIT');
     database.exec('BEGIN IMMEDIATE');
-    // Between the two transactions somebody else may have come and gone.
+    // Another process may have taken and released the lock between the two transactions.
     const { pid, since } = holderOf(database) ?? {};
     if (pid !== holder.pid || since !== holder.since) throw locked(database);
   };
@@ -52,7 +52,7 @@ export function takeLock(file: string, holder: LockHolder): StoreLock {
   }
 }
 
-/** How long an opener waits: for one that is just ending, and for a holder that is just writing its name. */
+/** How long to wait for a holder that is just exiting or just writing its name. */
 const BUSY_TIMEOUT_MS = 250;
 
 const TABLES = `
@@ -66,7 +66,7 @@ function locked(database: DatabaseSync): StoreFault {
   return new StoreFault('store-locked', `The record store is in use by ${by}.`);
 }
 
-/** The holder's name, unless others keep even that from being read. */
+/** Returns the holder, or `null` if the database is too busy even to read it. */
 function nameOf(database: DatabaseSync): LockHolder | null {
   try {
     return holderOf(database);

@@ -1,4 +1,4 @@
-// What is done to the files of a store by a process that has not opened it as its daemon.
+// This module works on a store's files from a process that is not the store's daemon.
 import { existsSync, linkSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -16,7 +16,7 @@ export const formatOf = (file: string): number | null =>
     ? read(file, (database) => Number(database.prepare('PRAGMA user_version').get()?.['user_version']))
     : null;
 
-/** The history entries that a store has beyond one of its copies, each subject and kind once. */
+/** The distinct subjects and kinds of the history entries that a store has and one of its copies lacks. */
 export function entriesBeyond(
   file: string,
   copy: string,
@@ -27,7 +27,7 @@ export function entriesBeyond(
   return rows.map((row) => ({ subject: String(row['subject']), kind: String(row['kind']) }));
 }
 
-/** Keeps every daemon from the store until it is disposed of. Throws `StoreFault` `store-locked`. */
+/** Locks every daemon out of the store until the result is disposed. Throws `StoreFault` `store-locked`. */
 export function lockStore(file: string): Disposable {
   createPrivateFile(`${file}.lock`);
   const lock = holdLock(`${file}.lock`);
@@ -36,7 +36,7 @@ export function lockStore(file: string): Disposable {
   return { [Symbol.dispose]: () => lock.release() };
 }
 
-/** Writes a verified copy of a store that no daemon uses, in the place of an earlier one. */
+/** Writes a verified copy of a store that no daemon is using, replacing any earlier copy. */
 export function saveCopy(file: string, copy: string): void {
   const format = formatOf(file);
   if (format === null) return;
@@ -47,15 +47,15 @@ export function saveCopy(file: string, copy: string): void {
 }
 
 /**
- * Puts a copy in the place of a store, and answers where that is kept; `null` if there is no copy, or none any more.
- * One rename does it, so a crash leaves one store or the other.
+ * Replaces a store with a copy, and returns the path where the old store is kept. Returns `null` if the copy does not
+ * exist. It uses a single rename, so a crash leaves one store or the other.
  */
 export function returnToCopy(file: string, copy: string): string | null {
   if (formatOf(copy) === null) return null;
   using held = new DisposableStack();
   held.use(lockStore(file));
   const aside = freeName(`${file}.left`);
-  // Its log must be gone: it would be applied to the copy.
+  // Remove the store's WAL first, or SQLite would apply it to the copy.
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   try {
     database.exec('PRAGMA journal_mode = DELETE');
@@ -68,7 +68,7 @@ export function returnToCopy(file: string, copy: string): string | null {
   return aside;
 }
 
-/** Undoes `returnToCopy`: the store comes back from `aside`, and what had taken its place is the copy again. */
+/** Undoes `returnToCopy`: restores the store from `aside`, and turns its replacement back into the copy. */
 export function undoReturn(file: string, copy: string, aside: string): void {
   const older = returnToCopy(file, aside);
   if (older === null) throw new StoreFault('store-unreadable', `${aside} is gone.`);

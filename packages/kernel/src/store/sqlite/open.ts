@@ -7,16 +7,16 @@ import type { RecordKey, RecordStore, StoredRecord } from '../port.ts';
 import { connect } from './connection.ts';
 import type { RecordRow } from './database.ts';
 
-/** The record store on SQLite, and what only this one can do. */
+/** The record store on SQLite, with its additional operations. */
 export interface SqliteRecordStore extends RecordStore {
   /**
-   * Reads the whole history and holds every entry against the one before it. The number of entries; throws
+   * Reads the whole history and checks each entry against the previous one. Returns the number of entries. Throws
    * `StoreFault`.
    */
   verifyHistory(): Promise<number>;
   /**
-   * Copies the store as it is now into a new file, checked and durable. Throws `StoreFault`, also when the file is
-   * there.
+   * Copies the current store into a new file, then verifies and syncs the copy. Throws `StoreFault`, also if the file
+   * exists.
    */
   backup(file: string): Promise<void>;
 }

@@ -10,7 +10,7 @@ export interface ThreadData {
   readonly maxBytes: number;
 }
 
-/** What can be asked of the store's thread, and what each is answered with. */
+/** The requests to the store's thread, and the reply type of each. */
 export interface Operations {
   commit: { ask: { readonly batch: EncodedBatch }; answer: CommitResult };
   get: { ask: { readonly key: RecordKey }; answer: RecordRow | null };
@@ -27,12 +27,12 @@ export interface Operations {
 
 export type OperationName = keyof Operations;
 
-/** One request; a turn is all requests that waited when the thread became free. */
+/** One request. A turn is all the requests that were queued when the thread became free. */
 export type ThreadRequest = {
   [Name in OperationName]: { readonly id: number; readonly name: Name } & Operations[Name]['ask'];
 }[OperationName];
 
-/** Errors as data: a class does not survive the way between threads. */
+/** An error as plain data, because its class is lost between threads. */
 export interface ThreadFault {
   readonly code: StoreFault['code'];
   readonly message: string;
@@ -45,6 +45,6 @@ export type ThreadAnswer =
 export type ThreadMessage =
   | { readonly kind: 'opened' }
   | { readonly kind: 'not-opened'; readonly fault: ThreadFault }
-  /** Every request of the turn was taken; those that take longer are answered later, as `late`. */
+  /** The thread has processed every request of the turn. Slow ones get their reply later, as `late`. */
   | { readonly kind: 'turn'; readonly answers: readonly ThreadAnswer[] }
   | { readonly kind: 'late'; readonly answer: ThreadAnswer };

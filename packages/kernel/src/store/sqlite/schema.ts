@@ -5,12 +5,12 @@ import { StoreFault } from '../port.ts';
 import { writeFault } from './faults.ts';
 import { createPrivateFile, publishFile, removeFile } from './files.ts';
 
-/** "Idun" in ASCII: says that the file is ours. */
+/** "Idun" in ASCII. It marks the file as an Idunn store. */
 const APPLICATION_ID = 0x4964756e;
-/** How long an opener waits for a reader that is just recovering the file. */
+/** How long to wait for a reader that is recovering the file. */
 const BUSY_TIMEOUT_MS = 2_000;
 
-/** Turns a store into the next format. It runs inside a transaction, which it must not end. */
+/** Migrates a store to the next format. It runs inside a transaction, and must not commit or roll back. */
 export type StoreMigration = (database: DatabaseSync) => void;
 /** The first leads from format 1 to 2, and so on. The list only grows, and each format has a golden store. */
 const MIGRATIONS: readonly StoreMigration[] = [];
@@ -30,7 +30,7 @@ const TABLES = `
   PRAGMA application_id = ${APPLICATION_ID};
 `;
 
-/** Where the store stands: what the next batch rises from. */
+/** The store's current versions and history head, which the next batch builds on. */
 export interface StoreHead {
   readonly versions: Versions;
   readonly history: HistoryHead;
@@ -39,9 +39,9 @@ export interface StoreHead {
 const EMPTY_STORE: StoreHead = { versions: { catalogue: 0, journal: 0 }, history: EMPTY_HISTORY };
 
 /**
- * Opens the database and makes sure that it is a whole store: SQLite's own check, our tables, and the last history
- * entry against the head. Migrates an older format and refuses a newer one. An empty file becomes a store only where
- * `mayCreate` says so: a lost store must not pass for a new one.
+ * Opens the database and verifies it: SQLite's own check, our tables, and the last history entry against the head.
+ * Migrates an older format and refuses a newer one. An empty file becomes a store only if `mayCreate` is set, so that a
+ * lost store is not mistaken for a new one.
  */
 export function openDatabase(
   file: string,
@@ -90,7 +90,10 @@ function migrate(database: DatabaseSync, steps: readonly StoreMigration[], forma
   }
 }
 
-/** Writes a verified, durable copy. It replaces that of an earlier attempt, for the store may have changed since. */
+/**
+ * Writes a verified, durable copy. It replaces the copy from an earlier attempt, because the store may have changed
+ * since.
+ */
 export function keepCopy(database: DatabaseSync, file: string, format: number): void {
   const draft = `${file}.draft`;
   try {
@@ -127,7 +130,7 @@ export function writeHead(database: DatabaseSync, { versions, history }: StoreHe
     .run(versions.catalogue, versions.journal, history.sequence, history.digest);
 }
 
-/** SQLite's own check of the whole file, and that it is a store of a known format. Answers the format. */
+/** Runs SQLite's check on the whole file, and checks that it is a store of a known format. Returns the format. */
 function requireWhole(database: DatabaseSync, file: string, newest: number): number {
   if (one(database, 'PRAGMA application_id') !== APPLICATION_ID) {
     throw new StoreFault('store-unreadable', `${file} is not a record store.`);
@@ -160,7 +163,7 @@ function verifyChain(database: DatabaseSync, from: HistoryHead): HistoryHead {
   return requireEnd(database, head);
 }
 
-/** Throws `StoreFault` unless the history is said to end at `head`. */
+/** Throws `StoreFault` unless the stored head of the history equals `head`. */
 export function requireEnd(database: DatabaseSync, head: HistoryHead): HistoryHead {
   const stated = readHead(database).history;
   if (head.sequence !== stated.sequence || head.digest !== stated.digest) {

@@ -6,7 +6,7 @@ import { openFault, readFault } from './faults.ts';
 import { type StoreLock, takeLock } from './lock.ts';
 import type { Operations, ThreadAnswer, ThreadData, ThreadFault, ThreadMessage, ThreadRequest } from './protocol.ts';
 
-/** The store's own thread: it takes the lock, opens the database, and carries out each turn in order. */
+/** The store's own thread: it takes the lock, opens the database, and runs each turn in order. */
 if (parentPort === null) throw new Error('this module is the store’s thread');
 const port = parentPort;
 const say = (message: ThreadMessage): void => port.postMessage(message);
@@ -34,7 +34,7 @@ function openStore({ file, holder, maxBytes }: ThreadData): { lock: StoreLock; s
   }
 }
 
-/** Consecutive commits share one transaction and one sync; everything else is carried out by itself, in its place. */
+/** Consecutive commits share one transaction and one sync. Every other request runs alone, in order. */
 function carryOut(turn: readonly ThreadRequest[], lock: StoreLock, store: Database): readonly ThreadAnswer[] {
   const answers: ThreadAnswer[] = [];
   for (let next = 0; next < turn.length; ) {
@@ -72,7 +72,7 @@ function commitTogether(group: readonly Commit[], store: Database): readonly Thr
   });
 }
 
-/** Takes as long as it takes; turns go on meanwhile. */
+/** Replies when the slow work finishes. Other turns continue meanwhile. */
 function answerLate(id: number, work: Promise<number | null>): void {
   void work.then(
     (value) => say({ kind: 'late', answer: { id, ok: true, value } }),

@@ -11,9 +11,9 @@ export type ServiceAction =
   | { readonly kind: 'write-claim'; readonly claim: Claim }
   | { readonly kind: 'record'; readonly tenure: Tenure }
   | { readonly kind: 'store-package'; readonly sealed: SealedRef }
-  /** Installs the package, and does all before a start that needs no data. */
+  /** Installs the package, and does every step before a start that needs no data. */
   | { readonly kind: 'prepare'; readonly release: Digest }
-  /** Reads the newest copy under `stamp`; with `own`, also whether the local data reaches it. */
+  /** Reads the newest copy under `stamp`. With `own`, also checks whether the local data is at least as new. */
   | { readonly kind: 'survey'; readonly stamp: number; readonly own: boolean; readonly isLast: boolean }
   | { readonly kind: 'write-mark'; readonly mark: Mark }
   | { readonly kind: 'install'; readonly request: InstallRequest }
@@ -33,7 +33,7 @@ export type ServiceAction =
 
 export type ActionKind = ServiceAction['kind'];
 
-/** Nothing is to be done now. `trouble`: a person should know why. */
+/** Nothing to do now. `trouble` is a reason that the operator should see. */
 export interface Idle {
   readonly kind: 'idle';
   readonly trouble?: { readonly code: Code; readonly detail: string };

@@ -6,7 +6,7 @@ import { changed, IDLE, record, type ServiceAction, type ServiceDecision } from 
 import { failuresOf, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { isLive } from './standing.ts';
 
-/** After so many takes without an admission the service stays where it is, and a person is asked. */
+/** After this many takes without an admission, the service stays where it is and needs an operator. */
 export const TAKES_LIMIT = 3;
 const INSTALL_ATTEMPTS = 3;
 
@@ -14,20 +14,20 @@ const LEAST_START_MS = 15_000;
 const UNKNOWN_START_MS = 60_000;
 const FAILOVER_START_MS = 600_000;
 
-/** The claim names this run, and no program has run under its stamp: the source is put in place. */
+/** The claim names this run, and no program has run under its stamp yet. Installs the data from the claim's source. */
 export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecision {
   const { source, stamp, release } = claim;
   const found = known(e.local)?.wanted ?? 'removed';
   const tenure: Tenure = { schema: 'idunn.tenure/v1', run: e.me.run, phase: 'arriving', claim, ran: false, found };
-  // A first claim is made over the data that is there.
+  // A first claim uses the data that is already on this machine.
   if (source === null) return record(tenure, { phase: 'serving' });
   if (claim.wanted === 'removed') return giveUp(e, tenure, claim);
   const { installed } = e.memory.done;
   if (installed !== undefined && e.local.kind === 'unknown') return IDLE;
   if (installed !== undefined) {
-    // A tenure that had ended says nothing of this one.
+    // A tenure that had already ended is irrelevant to this one.
     const before = source.how === 'rebooted' && e.tenure !== null && isLive(e.tenure) ? e.tenure : null;
-    // After an ordinary reboot the authority brings its own process back, and finishes what was at work.
+    // After an ordinary reboot, the authority restarts its own process and finishes any transaction in progress.
     const isUnbroken = source.marker !== null && !installed.fetched && before?.claim.stamp === stamp - 1;
     const phase = isUnbroken && before.phase === 'serving' ? 'serving' : 'arriving';
     return record(tenure, { phase, ran: before?.ran ?? false });
@@ -42,7 +42,7 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   return { kind: 'install', request: { stamp, copy, marker, released: how === 'released', release } };
 }
 
-/** The data is in place. Each release that may fit it is tried once; `serving` goes on from a failure. */
+/** The data is in place. Tries each release that may fit it once. The `serving` phase handles a failure. */
 export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   if (e.memory.done.arrived === true) return record(tenure, { phase: 'serving', claim, ran: true });
   const untried = releasesFor(e, claim).find((release) => !e.memory.tried.includes(release));
@@ -50,7 +50,7 @@ export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim)
   return sendIfNeeded(e, claim) ?? arrive(claim, untried);
 }
 
-/** First the package whose program may have written last, so that code and schema fit. */
+/** The package whose program may have written last comes first, so that code and schema match. */
 export function releasesFor(e: ServiceEvidence, claim: Claim): readonly Digest[] {
   return [...new Set([known(e.mark)?.release ?? claim.release, claim.release])];
 }
@@ -62,14 +62,14 @@ export function arrive(claim: Claim, release: Digest): ServiceAction {
   return { kind: 'arrive', stamp: claim.stamp, release, withinMs, dataUntilMs: claim.source?.copy?.untilMs ?? null };
 }
 
-/** A copier that cannot start keeps no program from serving. */
+/** A copier that cannot start does not stop the program from serving. */
 export function sendIfNeeded(e: ServiceEvidence, { stamp, source, release }: Claim): ServiceAction | null {
   const isSent = e.sending?.stamp === stamp && e.memory.sent === release;
   if (isSent || e.resting.includes('send')) return null;
   return { kind: 'send', stamp, source: source?.copy ?? null, release };
 }
 
-/** Who gets a service that cannot start here: the home that released it, else the best member. */
+/** The member that gets a service that cannot start here: the home that released it, or else the best member. */
 export function successorOf(e: ServiceEvidence, claim: Claim): string | null {
   const { source } = claim;
   if (source === null || source.how === 'rebooted' || claim.attempts >= TAKES_LIMIT) return null;
@@ -81,7 +81,7 @@ export function successorOf(e: ServiceEvidence, claim: Claim): string | null {
   return choose(claim, e.peers, e.claims)[0] ?? null;
 }
 
-/** The service has left the region. Its open claim has no source, so nobody takes it. */
+/** The service has left the region. Its open claim has no source, so no member takes it. */
 export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceAction {
   const open = changed(e, claim, { home: null, next: null, source: null, wanted: 'removed' });
   return record(tenure, { phase: 'releasing', claim: open });

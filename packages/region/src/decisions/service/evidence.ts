@@ -14,16 +14,16 @@ export interface ServiceEvidence {
   readonly me: Run;
   readonly standing: 'present' | 'displaced' | 'unknown';
   readonly isBucketQuick: boolean;
-  /** As this daemon last read it. */
+  /** The claim as this daemon last read it. */
   readonly claim: Evidence<Claim>;
-  /** Since this daemon first read that very claim. */
+  /** The time since this daemon first read this exact claim. */
   readonly claimKnownForMs: number;
-  /** Of the run that the claim names. */
+  /** The end proof for the run that the claim names. */
   readonly proof: EndProof | null;
   /** The highest stamp that another router has named. */
   readonly heardStamp: number;
   readonly peers: readonly SeenMember[];
-  /** Of all services. */
+  /** The claims of all services. */
   readonly claims: readonly Claim[];
 
   readonly tenure: Tenure | null;
@@ -33,11 +33,11 @@ export interface ServiceEvidence {
   readonly following: Following | null;
 
   readonly memory: ServiceMemory;
-  /** Actions that failed a moment ago, and are not tried again yet. */
+  /** Actions that failed recently and are in backoff. */
   readonly resting: readonly ActionKind[];
-  /** For people (R9). */
+  /** For display, never to decide who writes (R9). */
   readonly wallMs: number;
-  /** Never used before: for a marker, or for the `write` of a claim. */
+  /** A fresh id, for a marker or for a claim's `write`. */
   readonly freshId: string;
 }
 
@@ -46,7 +46,7 @@ export const known = <T>(evidence: Evidence<T>): T | null => (evidence.kind === 
 export const peerOf = (e: Pick<ServiceEvidence, 'peers'>, name: string | null): SeenMember | undefined =>
   e.peers.find(({ member }) => member.name === name);
 
-/** What a member last said of its copy of a claim's service. */
+/** What a member last reported about its copy of a claim's service. */
 export const copyOn = (e: ServiceEvidence, name: string | null, claim: Claim): FollowedCopy | undefined =>
   peerOf(e, name)?.beat?.copies.find(({ service }) => service === claim.service);
 

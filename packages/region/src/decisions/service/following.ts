@@ -4,9 +4,12 @@ import { choose } from '../choose.ts';
 import { IDLE, type ServiceDecision } from './action.ts';
 import { copyOn, failuresOf, type ServiceEvidence } from './evidence.ts';
 
-/** Another member is home. This one keeps a copy if it is `next`, or one of the service's warm copies. */
+/**
+ * Another member is the home. This member keeps a copy if it is `next`, or if it is chosen for one of the service's
+ * warm copies.
+ */
 export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecision {
-  // Until the new home has settled, the old copy may still serve a failover; but nobody waits for it.
+  // Until the new home has settled, the old copy may still serve a failover. It is no longer urgent, so slow down.
   if (!claim.settled) {
     return e.following?.pace === 'close' ? { kind: 'follow', stamp: e.following.stamp, pace: 'warm' } : IDLE;
   }
@@ -14,7 +17,7 @@ export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecisi
   if (!e.isBucketQuick) return IDLE;
   const pace = paceOf(e, claim);
   if (pace === null) return e.following === null ? IDLE : { kind: 'halt' };
-  // The beat says `unable` until the action that was refused has succeeded, so it is repeated even if all is in place.
+  // The beat reports `unable` until the refused action has succeeded, so repeat it even if everything is in place.
   const isPrepared = e.memory.prepared === claim.release && failuresOf(e, 'prepare') === 0;
   if (!isPrepared) return { kind: 'prepare', release: claim.release };
   const isFollowed = e.following?.stamp === claim.stamp && e.following.pace === pace;

@@ -5,7 +5,7 @@ import { changed, IDLE, record, type ServiceDecision, troubled, writeClaim } fro
 import { avoiding, sendIfNeeded, successorOf } from './arriving.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
 
-/** The cut: the program ends, the marker is the last write, and all of it reaches the bucket. */
+/** The cut: stop the program, write the marker last, and flush everything to the bucket. */
 export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const { left, finished } = e.memory.done;
   if (left === undefined) return { kind: 'leave' };
@@ -22,7 +22,7 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   return record(tenure, { phase: 'releasing', claim: changed(e, claim, { home: null, source, ...failed }) });
 }
 
-/** What a machine still owes for a claim that it held. `null`: nothing that comes before a take. */
+/** What a machine must still do for a claim that it held. Returns `null` if nothing has to happen before a take. */
 export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Claim | null): ServiceDecision | null {
   if (tenure.phase === 'gone') return null;
   const { done } = e.memory;
@@ -30,7 +30,7 @@ export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Clai
   const isThisRun = tenure.run === e.me.run;
   const isFenced = isThisRun && tenure.phase === 'fenced';
   if (isFenced && done.left === undefined) return { kind: 'leave' };
-  // The copiers end before the release (R3).
+  // Stop the copiers before the release (R3).
   const mayCopy = isFenced || (isThisRun && isRemoved(tenure.claim));
   if (mayCopy && done.halted === undefined) return { kind: 'halt' };
   if (claim === null) return null;
@@ -43,7 +43,8 @@ export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Clai
   const isKept = claim.stamp === stamp || (claim.home?.member === e.me.member && !isFenced);
   if (isKept) return isFenced ? IDLE : null;
   const hasReleased = tenure.phase === 'releasing';
-  // Until a new home has settled, the service may come back to this data. Its proof would also compete with the start.
+  // Keep the data until a new home has settled, because the service may come back to it. Verifying it would also
+  // compete with the start.
   if (hasReleased && !claim.settled && claim.source?.marker === tenure.claim.source?.marker) return null;
   if (!hasReleased && done.left === undefined) return { kind: 'leave' };
   if (done.halted === undefined) return { kind: 'halt' };

@@ -9,13 +9,13 @@ export interface Survey {
   readonly reaches: boolean;
 }
 
-/** What an action answers beside its success. */
+/** What a successful action returns. */
 export interface ActionResult {
   readonly stored?: StoredPackage;
   readonly survey?: Survey;
   readonly installed?: Installed;
   readonly arrived?: Arrived;
-  /** Of an arrival: the time since this daemon took the claim. */
+  /** For an arrival: the time since this daemon took the claim. */
   readonly arrivalMs?: number;
   readonly copy?: Copy;
 }
@@ -31,7 +31,10 @@ interface Done {
   readonly setAside?: true;
 }
 
-/** The answers to this daemon's actions for one service. Its death loses them, and the actions are repeated. */
+/**
+ * The results of this daemon's actions for one service. They are lost if the daemon dies, and the actions are then
+ * repeated.
+ */
 export interface ServiceMemory {
   readonly done: Done;
   readonly stored: (StoredPackage & { readonly sealed: SealedRef }) | null;
@@ -43,7 +46,7 @@ export interface ServiceMemory {
   readonly arrival: { readonly startMs: number; readonly bytes: number } | null;
   readonly arrivalMs: number | null;
   readonly bytes: number;
-  /** Failures in a row, by action. */
+  /** Consecutive failures, by action. */
   readonly failed: { readonly [kind in ActionKind]?: { readonly count: number; readonly why: Refusal } };
 }
 
@@ -59,7 +62,7 @@ export const NO_MEMORY: ServiceMemory = {
   failed: {},
 };
 
-/** Only what is known of packages outlasts a stamp. */
+/** Only the knowledge about packages carries over to a new stamp. */
 export const forNewStamp = ({ stored, prepared }: ServiceMemory): ServiceMemory => ({ ...NO_MEMORY, stored, prepared });
 
 export function afterSuccess(before: ServiceMemory, action: ServiceAction, result: ActionResult): ServiceMemory {
@@ -108,10 +111,13 @@ export function afterFailure(before: ServiceMemory, action: ServiceAction, why: 
   return { ...memory, prepared: null, tried: [...new Set([...memory.tried, action.release])] };
 }
 
-/** How long an action rests after its `count`th failure in a row. A flush that failed has cost the clients a pause. */
+/**
+ * An action's backoff after its `count`th consecutive failure. A failed flush waits longest, because it has paused the
+ * clients.
+ */
 export function restMs(kind: ActionKind, count: number): number {
   if (kind === 'finish') return Math.min(10_000 * 2 ** (count - 1), 600_000);
-  // R2 refuses a take until a second after the release, and the old home takes the claim back after two.
+  // Cloudflare R2 refuses a take for one second after the release, and the old home takes the claim back after two.
   if (kind === 'write-claim' && count <= 10) return Math.min(50 * 2 ** (count - 1), 200);
   if (kind === 'write-claim' || kind === 'record' || kind === 'leave') return Math.min(50 * 2 ** (count - 1), 1_000);
   return Math.min(500 * 2 ** (count - 1), 30_000);

@@ -9,7 +9,7 @@ export const DEPARTURES_AT_ONCE = 2;
 
 const COPY_LAG_MS = 5_000;
 
-/** The change of `next` that a drain or a move calls for; `null` when it is right as it is. */
+/** The change to `next` that a drain or a move needs. Returns `null` if `next` is already right. */
 export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | null {
   const candidates = candidatesFor(e, claim);
   const { next } = claim;
@@ -31,7 +31,7 @@ function candidatesFor(e: ServiceEvidence, claim: Claim): readonly string[] {
   if (move === undefined && me.member.wanted === 'active') return [];
   const to = move?.to ?? null;
   if (to === null) return choose(claim, e.peers, e.claims);
-  // A person who names a machine may try it again.
+  // An operator who names a machine may retry one that failed before.
   return choose({ ...claim, avoid: [] }, e.peers, e.claims).filter((name) => name === to);
 }
 
@@ -41,7 +41,7 @@ export function isNextReady(e: ServiceEvidence, claim: Claim): boolean {
   return isFresh && copy?.state === 'ready' && copy.stamp === claim.stamp && copy.release === claim.release;
 }
 
-/** A release that is sent into a bucket that is away stops the service until the bucket is back. */
+/** Releasing while the bucket is unreachable would stop the service until the bucket is back. */
 export function mayRelease(e: ServiceEvidence): boolean {
   const { sending } = e;
   if (e.claim.kind !== 'seen' || e.standing !== 'present' || !e.isBucketQuick) return false;
@@ -49,6 +49,6 @@ export function mayRelease(e: ServiceEvidence): boolean {
   return !e.resting.includes('finish') && sending !== null && sending.whole && sending.problem === null;
 }
 
-/** Clients wait during the flush, so a service that serves leaves only with a copy that is about as new as its data. */
+/** Clients wait during the flush, so a serving service leaves only when its copy is nearly up to date. */
 export const isFlushShort = ({ sending, wallMs }: ServiceEvidence): boolean =>
   wallMs - (sending?.untilMs ?? wallMs) < COPY_LAG_MS;

@@ -11,8 +11,8 @@ const UNSETTLED_READ_MS = 1_000;
 const SILENT_MS = 10_000;
 
 /**
- * How soon the claim is read again. `null`: only when a beat or a router hints at a change, so a region at rest costs
- * no requests. `readyForMs`: since this machine is ready to take it.
+ * How soon to read the claim again. `null` means only when a beat or a router hints at a change, so that an idle region
+ * makes no requests. `readyForMs` is how long this machine has been ready to take the claim.
  */
 export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | null {
   const claim = known(e.claim);
@@ -20,13 +20,13 @@ export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | nu
   if (isRemoved(claim)) return null;
   const isTaken = isSameRun(claim.home, e.me);
   if (followedOf(e)?.state === 'ready' && !isTaken) return readyForMs < HURRY_MS ? CUT_READ_MS : WAITING_READ_MS;
-  // Held requests go on to the new home as soon as it has taken the claim. Nobody waits for the news that it settled.
+  // Held requests go to the new home as soon as it has taken the claim. Learning that it has settled is not urgent.
   if (awaitsSuccessor(e, claim)) return claim.home === null ? CUT_READ_MS : WAITING_READ_MS;
   if (isTaken) return e.heardStamp > claim.stamp ? UNSETTLED_READ_MS : null;
   return isAtRest(e, claim) ? null : UNSETTLED_READ_MS;
 }
 
-/** This machine is one of the two of a cut, so clients wait for what it does now. */
+/** Whether this machine is the old or new home in a cut, so that clients are waiting for it. */
 export function isInCut(e: ServiceEvidence): boolean {
   const claim = known(e.claim);
   if (claim === null) return false;
@@ -40,7 +40,7 @@ function awaitsSuccessor(e: ServiceEvidence, claim: Claim): boolean {
   return hasReleased && isOpen && e.claimKnownForMs < HURRY_MS;
 }
 
-/** The home beats, and says that it holds this very claim. */
+/** Whether the home is sending beats, and reports that it holds exactly this claim. */
 function isAtRest(e: ServiceEvidence, claim: Claim): boolean {
   const home = peerOf(e, claim.home?.member ?? null);
   if (home === undefined || home.silentMs > SILENT_MS || e.heardStamp > claim.stamp) return false;

@@ -12,10 +12,10 @@ type Trouble = NonNullable<Idle['trouble']>;
 
 /** A copy that is further behind is an incident. */
 const STALLED_MS = 60_000;
-/** The refusal of an action becomes an incident when it repeats so often. */
+/** A refused action becomes an incident after this many repeats. */
 const REPEATS = 3;
 
-/** Why the first of these actions that failed `least` times in a row was refused. */
+/** The refusal of the first of these actions that has failed `least` times in a row. */
 function refusalOf(e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): Trouble | null {
   const why = kinds.map((kind) => e.memory.failed[kind]).find((failed) => (failed?.count ?? 0) >= least)?.why;
   return why === undefined ? null : { code: why.code, detail: why.reason.slice(0, 4_096) };
@@ -24,13 +24,13 @@ function refusalOf(e: ServiceEvidence, kinds: readonly ActionKind[], least = 1):
 const reasonOf = (e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): string | null =>
   refusalOf(e, kinds, least)?.detail ?? null;
 
-/** A tenure that cannot go on keeps this machine from all else that concerns the service. */
+/** A stuck tenure blocks everything else that this machine does for the service. */
 const whyStuck = (e: ServiceEvidence): Trouble | null =>
   e.tenure === null || e.tenure.phase === 'gone'
     ? null
     : refusalOf(e, ['leave', 'halt', 'set-aside', 'record'], REPEATS);
 
-/** What the beat says of a service whose claim names this run. */
+/** What the beat reports about a service whose claim names this run. */
 export function hostedOf(e: ServiceEvidence): Hosted | null {
   const claim = known(e.claim) ?? liveTenure(e)?.claim ?? null;
   if (claim === null || !isSameRun(claim.home, e.me)) return null;
@@ -49,7 +49,7 @@ function stateOf(e: ServiceEvidence, claim: Claim): Hosted['state'] {
   return reasonOf(e, ['arrive', 'install', 'prepare']) === null ? 'arriving' : 'failing';
 }
 
-/** What the beat says of a copy that this machine keeps, or should keep, of another's service. */
+/** What the beat reports about a copy that this machine keeps, or should keep, of another member's service. */
 export function followedOf(e: ServiceEvidence): FollowedCopy | null {
   const claim = known(e.claim);
   if (claim === null || isRemoved(claim) || claim.home?.member === e.me.member) return null;
@@ -63,7 +63,7 @@ export function followedOf(e: ServiceEvidence): FollowedCopy | null {
   return { ...about, state: isCurrent ? (isReady ? 'ready' : 'warm') : 'fetching', problem: following.problem };
 }
 
-/** What a person should look at, beside what a decision says. */
+/** Problems that the operator should see, in addition to a decision's own `trouble`. */
 export function troublesOf(e: ServiceEvidence): readonly Trouble[] {
   const as = (code: Trouble['code'], detail: string | null): Trouble | null =>
     detail === null ? null : { code, detail };

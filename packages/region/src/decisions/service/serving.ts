@@ -5,7 +5,7 @@ import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf } from './arrivi
 import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
 import { isFlushShort, isNextReady, mayRelease, nameNext } from './next.ts';
 
-/** The home keeps copy, mark and claim true to what runs, and leaves when the next home is ready. */
+/** The home keeps the copy, the mark and the claim in line with what runs, and leaves when the next home is ready. */
 export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const local = known(e.local);
   const wanted = wantedHere(e, tenure, claim);
@@ -24,7 +24,7 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   return mayLeave ? record(tenure, { phase: 'leaving', claim }) : IDLE;
 }
 
-/** What the operator wants. This machine's records say so once the service has run here, or has been stopped here. */
+/** What the operator wants. This machine's records decide it once the service has run or been stopped here. */
 export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Claim['wanted'] {
   const local = known(e.local);
   if (e.local.kind === 'unknown' || local?.busy === true) return claim.wanted;
@@ -38,7 +38,7 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
   return local?.wanted === 'held' ? 'held' : 'running';
 }
 
-/** The program did not get ready. Another member may do better; if none may, this one tries for ever. */
+/** The program did not become ready. Hand it to another member if one may take it, and otherwise retry forever. */
 function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const failures = failuresOf(e, 'arrive');
   const mayGiveWay = !claim.settled && failures > 0 && successorOf(e, claim) !== null;
@@ -47,7 +47,7 @@ function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDe
   return arrive(claim, releases[failures % releases.length] ?? claim.release);
 }
 
-/** `null` once mark and claim name what is admitted and wanted. */
+/** Returns `null` once the mark and the claim match what is admitted and wanted. */
 function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision | null {
   const local = known(e.local);
   const sealed = local?.state === 'admitted' ? local.admitted : null;

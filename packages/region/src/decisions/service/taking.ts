@@ -6,12 +6,18 @@ import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } 
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { wantedHere } from './serving.ts';
 
-/** When an open claim may be taken by the home that released it, and by anybody. They only choose who tries (R9). */
+/**
+ * When the home that released an open claim may take it back, and when any member may take it. These times only choose
+ * who tries (R9).
+ */
 export const TAKE_BACK_MS = 2_000;
 export const TAKE_OPEN_MS = 30_000;
-/** After an end proof: an upload that the store had accepted lands within it. Members without a copy wait twice. */
+/**
+ * After an end proof, an upload that the object store had accepted lands within this time. Members without a copy wait
+ * twice as long.
+ */
 export const LATE_UPLOAD_MS = 5_000;
-/** A first copy that lands later than that is better than none, so the bucket is asked once more after this. */
+/** A first copy that lands even later is better than none, so the bucket is checked once more after this time. */
 export const LAST_UPLOAD_MS = 60_000;
 export const ARRIVALS_AT_ONCE = 4;
 
@@ -25,7 +31,10 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
   return takeOver(e, claim, e.proof);
 }
 
-/** A service that is in no region has this name here, perhaps since the package was prepared. Its data must stay. */
+/**
+ * Whether a service outside the region has this name here, perhaps created after the package was prepared. Its data
+ * must be kept.
+ */
 function hasNamesake(e: ServiceEvidence): boolean {
   const local = known(e.local);
   return local?.wanted === 'removed' && local.admitted !== null;
@@ -58,7 +67,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, proof: EndProof): ServiceDec
   if (survey?.stamp !== claim.stamp) return look;
   const copy = survey.newest ?? claim.source?.copy ?? null;
   if (copy === null) return look.isLast && !survey.isLast ? look : withoutCopy(proof.run);
-  // The machine that released that copy may still have the data, and then fetches nothing.
+  // The machine that released that copy may still have the data, and then needs to fetch nothing.
   const marker = survey.newest === null && claim.source?.how === 'released' ? claim.source.marker : null;
   const source = { how: 'ended', from: proof.run.member, copy, marker, proof: proof.run } as const;
   return take(e, claim, { source: { ...source, atMs: e.wallMs }, losses: withLoss(e, claim, copy, proof.seenMs) });
@@ -68,7 +77,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, proof: EndProof): ServiceDec
 function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDecision {
   const wanted = e.tenure?.claim.stamp === claim.stamp ? wantedHere(e, e.tenure, claim) : claim.wanted;
   const bare: Source = { how: 'rebooted', from: home.member, copy: null, marker: null, proof: null, atMs: e.wallMs };
-  // Before anything is prepared, which would give the authority a record of the service again.
+  // Check this before preparing anything, because preparing would recreate the authority's record of the service.
   if (wanted === 'removed') return take(e, claim, { source: bare, wanted });
   // A package that cannot be prepared must not keep the operator from deploying a better one.
   const preparation = e.mark.kind === 'seen' || e.resting.includes('prepare') ? null : prepared(e, claim);
@@ -83,7 +92,7 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   const copy = survey.newest ?? claim.source?.copy ?? null;
   const source = { ...bare, copy };
   if (own && survey.reaches) {
-    // A marker that is there stays, because an earlier take that names it may still land.
+    // Keep an existing marker, because an earlier take that names it may still land.
     if (mark.marker === null) return { kind: 'write-mark', mark: { ...mark, marker: e.freshId } };
     return take(e, claim, { source: { ...source, marker: mark.marker }, wanted });
   }
@@ -113,7 +122,7 @@ function takersOf(e: ServiceEvidence, claim: Claim): readonly string[] {
   return takers.length > 0 ? takers : choose({ ...claim, avoid: [] }, e.peers, e.claims);
 }
 
-/** An arrival that has failed keeps no other from beginning. */
+/** A failed arrival does not block others from starting. */
 function isFull(e: ServiceEvidence): boolean {
   const hosted = peerOf(e, e.me.member)?.beat?.services ?? [];
   const isFailing = (name: string): boolean =>
@@ -122,7 +131,10 @@ function isFull(e: ServiceEvidence): boolean {
   return arriving.length >= ARRIVALS_AT_ONCE;
 }
 
-/** R8. The last beat of the home may say that nobody wrote for a while after the copy's last change. */
+/**
+ * Records the loss (R8). The home's last beat may show that nothing was written for a while after the copy's last
+ * change.
+ */
 function withLoss(e: ServiceEvidence, claim: Claim, copy: Copy, untilMs: number): Claim['losses'] {
   if (claim.home === null || Object.keys(copy.positions).length === 0) return claim.losses;
   const { member: machine } = claim.home;

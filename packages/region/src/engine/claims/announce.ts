@@ -10,7 +10,9 @@ import type { ServiceState } from './service-state.ts';
 
 type Announced = Outcome<{ readonly stamp: number }>;
 
-/** `HomePort.announce`, in the service's turn: the package is in the bucket before its program can write. */
+/**
+ * Implements `HomePort.announce`, in the service's turn. The package reaches the bucket before its program can write.
+ */
 export async function announce(
   context: ClaimsContext,
   state: ServiceState,
@@ -36,7 +38,7 @@ export async function announce(
   return marked.ok ? ok({ stamp }) : marked;
 }
 
-/** Makes the first claim if there is none, or the service was removed. The caller sees whose it is. */
+/** Makes the first claim if there is none, or if the service was removed. The caller checks who holds it. */
 async function claimFirst(
   { ports, me }: ClaimsContext,
   state: ServiceState,
@@ -46,7 +48,8 @@ async function claimFirst(
   if (ports.roster.standing() !== 'present' || !(await state.view.read())) {
     return refused(refusal('bucket-unreachable', `The claim of ${service} cannot be read.`));
   }
-  // Its name is free, and the next machine of that name would take the claim as that of an earlier boot.
+  // A member that has left must not claim. Its name is free, and the next machine with that name would treat the claim
+  // as its own from an earlier boot.
   if (peerOf(state.evidence(), me.member)?.member.wanted === 'left') return refused(hasLeft(me.member));
   const before = known(state.view.claim);
   const { version } = state.view;

@@ -6,7 +6,10 @@ import type { ClaimsPorts } from './context.ts';
 
 type Ports = Pick<ClaimsPorts, 'bucket' | 'clock'>;
 
-/** After a write without an answer the claim is watched this long; then the regular reading of all claims finds it. */
+/**
+ * How long the claim is polled after a write with no reply. After that, the periodic read of all claims finds the
+ * result.
+ */
 const UNSURE_MS = 600_000;
 
 export const UNREAD: Evidence<never> = unknown('the bucket has not answered since the daemon started');
@@ -18,7 +21,7 @@ export class ClaimView {
   #sinceMs = 0;
   #unsureUntilMs: number | null = null;
   #reading: Promise<boolean> | null = null;
-  /** Rises around every write: a read that a write overtook may be older than it. */
+  /** Incremented before and after every write, to discard a read that overlapped a write and may be stale. */
   #writes = 0;
   readonly #ports: Ports;
   readonly #key: string;
@@ -39,7 +42,10 @@ export class ClaimView {
     return this.#unsureUntilMs !== null && this.#ports.clock.monotonicMs() < this.#unsureUntilMs;
   }
 
-  /** False when the bucket did not answer. What was read before stays: every write names the version it replaces. */
+  /**
+   * Returns false if the bucket did not answer. The earlier value is kept, which is safe because every write names the
+   * version that it replaces.
+   */
   read(): Promise<boolean> {
     this.#reading ??= this.#readOnce().finally(() => {
       this.#reading = null;
@@ -47,7 +53,7 @@ export class ClaimView {
     return this.#reading;
   }
 
-  /** `over`: the version that the decision saw. It succeeds when the claim has changed, by this write or by another. */
+  /** `over` is the version that the decision saw. Succeeds once the claim has changed, by this write or by another. */
   async write(claim: Claim, over: string | null): Promise<Outcome<'changed'>> {
     this.#writes += 1;
     const result = await attemptWrite(this.#ports.bucket, { key: this.#key, schema: claimSchema, record: claim, over });

@@ -29,9 +29,9 @@ export interface ClaimsContext {
   readonly me: Run;
   isStopped(): boolean;
   claims(): readonly Claim[];
-  /** A claim was read anew. */
+  /** Called when a new version of a claim was read. */
   claimChanged(): void;
-  /** What the beat says of a service may have changed. */
+  /** Called when the beat's report on a service may have changed. */
   reportChanged(): void;
   standingChanged(service: string): void;
   tell(event: MoveEvent): void;

@@ -13,7 +13,7 @@ import { UNREAD } from './claim-view.ts';
 import type { ClaimsContext, ClaimsPorts } from './context.ts';
 import { ServiceActor } from './service-actor.ts';
 
-/** All claims are read this often, as a repair of hints that were missed. */
+/** All claims are read this often, in case a hint was missed. */
 const REPAIR_MS = 600_000;
 
 /** The claims' engine of one member: one actor for each service that it knows. */
@@ -23,7 +23,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   const actors = new Map<string, ServiceActor>();
   const hearers = { events: [] as ((event: MoveEvent) => void)[], standings: [] as ((service: string) => void)[] };
   const cutWaiters = new Set<() => void>();
-  /** Targets without an actor that were told `unknown`. */
+  /** Targets without an actor for which `standing` returned `unknown`. */
   const waiting = new Set<string>();
   let life: 'new' | 'running' | 'stopped' = 'new';
   let claims: readonly Claim[] = [];
@@ -58,7 +58,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     return actor;
   }
 
-  /** Positions change with every write and wait for the next beat; all else is said at once. */
+  /** Positions change with every write, so they wait for the next beat. Any other change is reported at once. */
   function report(): void {
     reporting = null;
     const all = [...actors.values()].map((actor) => ({ actor, e: actor.state.evidence() }));
@@ -82,7 +82,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
       const { view } = actorOf(key.slice(KEYS.claims.length)).state;
       return view.version === version ? Promise.resolve(true) : view.read();
     });
-    // A claim that cannot be read has its actor now, which goes on trying.
+    // A claim that cannot be read now has an actor, which keeps retrying.
     listedAtMs = clock.monotonicMs();
     for (const service of waiting) context.standingChanged(service);
     waiting.clear();

@@ -11,7 +11,10 @@ export class CutTimer {
     this.#leftMs = nowMs;
   }
 
-  /** The length of the cut, once the claim says that it is over. Where the new home cannot say, it lasts until now. */
+  /**
+   * The length of the cut, once the claim shows that it is over. If the new home did not report its arrival time, the
+   * cut counts until now.
+   */
   read(claim: Pick<Claim, 'stamp' | 'settled' | 'arrivalMs'>, nowMs: number): number | null {
     if (claim.stamp <= this.stamp) return null;
     this.#takenMs ??= nowMs;

@@ -1,7 +1,7 @@
 import { canonicalJson } from '@idunn/kernel';
 import type { Edge, Traffic } from '../../ports/traffic.ts';
 
-/** Keeps the router's edge of one service equal to the last one asked for. One that was refused is set again. */
+/** Keeps the router's edge for one service equal to the last requested one. A refused edge is set again. */
 export class EdgeKeeper {
   #wanted: Edge | null | undefined;
   #set: string | null = null;

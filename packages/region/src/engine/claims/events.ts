@@ -3,7 +3,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import { isSameRun, type Run } from '../../model/words.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
 
-/** What this run did to a claim that it held. */
+/** The events for this run's changes to a claim that it held. */
 export function eventsOfClaim(me: Run, before: Claim | null, after: Claim): readonly MoveEvent[] {
   const { service, stamp, next } = after;
   if (before?.stamp !== stamp || !isSameRun(before.home, me)) return [];
@@ -14,7 +14,9 @@ export function eventsOfClaim(me: Run, before: Claim | null, after: Claim): read
   ];
 }
 
-/** A take is told with its first record, so a daemon that died right after the take still tells it. */
+/**
+ * A take's event comes with its first tenure record, so it is still emitted if the daemon died right after the take.
+ */
 export function eventsOfTenure(before: Tenure | null, after: Tenure): readonly MoveEvent[] {
   const { service, stamp, source, losses } = after.claim;
   if (after.phase === 'fenced') return [{ service, stamp, event: 'fenced' }];

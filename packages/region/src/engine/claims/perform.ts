@@ -4,7 +4,7 @@ import type { ActionResult } from '../../decisions/service/memory.ts';
 import { tenureKey } from '../../model/tenure.ts';
 import type { ClaimsPorts } from './context.ts';
 
-/** A flush that takes longer is given up, and the service serves on. Requests are held meanwhile. */
+/** A flush that takes longer is abandoned, and the service keeps serving. Requests are held during the flush. */
 const FINISH_MS = 4_000;
 
 type Performed = Outcome<ActionResult>;

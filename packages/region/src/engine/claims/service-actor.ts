@@ -15,7 +15,7 @@ import { EdgeKeeper } from './edge-keeper.ts';
 import { ServiceState } from './service-state.ts';
 
 const UNSURE_READ_MS = 250;
-/** So many actions in a row without a pause are a fault of ours, and must not starve the daemon. */
+/** More actions than this without a pause indicate a bug, which must not starve the daemon. */
 const ACTIONS_IN_A_ROW = 100;
 
 /** Drives one service on this machine: reads, decides and acts, one action at a time. */
@@ -46,7 +46,10 @@ export class ServiceActor {
     return standingOf(this.state.evidence());
   }
 
-  /** Something may have changed. The edge, the standing and the reading of the claim wait for no action. */
+  /**
+   * Call this when something may have changed. The edge, the standing and the claim read are updated without waiting
+   * for an action.
+   */
   wake(): void {
     if (this.#context.isStopped()) return;
     this.#publish(this.state.evidence());
@@ -57,7 +60,7 @@ export class ServiceActor {
     });
   }
 
-  /** Runs `work` while no action does. */
+  /** Runs `work` while no action is running. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#lane.then(work);
     this.#lane = result.catch(() => undefined);
@@ -104,7 +107,7 @@ export class ServiceActor {
     this.#context.reportChanged();
   }
 
-  /** A home that was deposed stops its program without waiting for its turn, or for a record that cannot be stored. */
+  /** A deposed home stops its program at once, without waiting for its turn or for a record write that may fail. */
   #fenceAtOnce(e: ServiceEvidence): void {
     const live = liveTenure(e);
     if (live === null || live.claim.stamp === this.#fencedStamp || !isDeposed(e, live)) return;
@@ -127,7 +130,7 @@ export class ServiceActor {
     this.#context.reportChanged();
   }
 
-  /** One timer serves the next reading of the claim and the end of a rest. */
+  /** One timer covers both the next read of the claim and the end of a backoff. */
   #schedule(e: ServiceEvidence): void {
     const { clock, timers } = this.#context.ports;
     const nowMs = clock.monotonicMs();

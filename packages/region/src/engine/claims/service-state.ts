@@ -70,12 +70,12 @@ export class ServiceState {
     };
   }
 
-  /** The authority did something. Of its deeds only those at a serving home can change the mark. */
+  /** Call this after the authority acted. Only its actions on a serving home can change the mark. */
   localChanged(): void {
     this.#stale = { local: true, mark: this.#stale.mark || this.#tenure?.phase === 'serving' };
   }
 
-  /** Reads what may have changed on this machine, until nothing changed meanwhile. */
+  /** Rereads what may have changed on this machine, until nothing changes during the read. */
   async look(): Promise<void> {
     const { services, copies } = this.#context.ports;
     let stale = {
@@ -105,7 +105,7 @@ export class ServiceState {
       const forMs = restMs(action.kind, this.#memory.failed[action.kind]?.count ?? 1);
       this.#restUntilMs.set(action.kind, ports.clock.monotonicMs() + forMs);
     }
-    // What an action did under one stamp says nothing of the next.
+    // An action's result under one stamp does not apply to the next.
     if (!isCurrent) this.#memory = forNewStamp(this.#memory);
     if (['arrive', 'leave', 'prepare'].includes(action.kind)) this.#stale.local = true;
     const mayChangeMark = ['write-mark', 'install', 'finish'].includes(action.kind) && !outcome.ok;
@@ -113,7 +113,7 @@ export class ServiceState {
     return outcome;
   }
 
-  /** Until the first resting action may be tried again; `null` when none rests. */
+  /** The time until the first action in backoff may be retried, or `null` if there is none. */
   restEndsInMs(): number | null {
     const nowMs = this.#context.ports.clock.monotonicMs();
     const ahead = [...this.#restUntilMs.values()].filter((untilMs) => untilMs > nowMs);
@@ -154,7 +154,7 @@ export class ServiceState {
       this.#memory = claim.source === null ? NO_MEMORY : forNewStamp(this.#memory);
       this.#restUntilMs.clear();
     }
-    // A take by this run goes on with `install`, which reads the mark itself.
+    // A take by this run continues with `install`, which reads the mark itself.
     const isEarlierRun = claim?.home?.member === this.#context.me.member && claim.home.run !== this.#context.me.run;
     if (isEarlierRun || claim?.source === null) this.#stale.mark = true;
     for (const event of claim === null ? [] : eventsOfClaim(this.#context.me, before, claim)) this.#context.tell(event);

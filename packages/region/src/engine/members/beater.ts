@@ -10,35 +10,40 @@ import { announceChange, changeRecord } from '../change.ts';
 import { attemptWrite, openRecord, type RecordWrite, readRecord } from '../write.ts';
 
 export const BEAT_EVERY_MS = 5_000;
-/** R2 refuses a second write of a key within a second. The gap slows moves, so only a failed beat turns it on. */
+/**
+ * Cloudflare R2 refuses a second write to a key within one second. The gap slows moves, so only a failed beat turns it
+ * on.
+ */
 const SPACING = { gapMs: 1_100, forMs: 3_600_000 };
 const RETRY_MS = 500;
 const REFUSED_RETRY_MS = 2_000;
-/** Two accepted beats that are further apart leave a gap. */
+/** Two accepted beats further apart than this count as a gap. */
 const STEADY_GAP_MS = 8_000;
 
 export type BeaterPorts = Pick<RegionPorts, 'clock' | 'timers' | 'ids' | 'store' | 'bucket' | 'traffic' | 'machine'>;
 
-/** Puts this run into the member record, sends its beats, and finds out when another sends them. */
+/**
+ * Enrols this run in the member record, sends its beats, and detects another machine that beats under the same name.
+ */
 export class Beater {
   report: BeatReport = { services: [], copies: [], cuts: [], kept: [] };
   isUpdating = false;
-  /** Why this run takes nothing any more. Only a reboot ends that. */
+  /** Why this run no longer takes any service. Only a reboot clears it. */
   displaced: string | null = null;
-  /** Why this run is not the member's. */
+  /** Why this run could not be enrolled as the member. */
   refusal: Refusal | null = null;
   /** The last beat of this daemon that the bucket accepted. */
   accepted: { readonly beat: Beat; readonly atMs: number; readonly steadySinceMs: number } | null = null;
   readonly #ports: BeaterPorts;
   readonly #self: Applicant;
   readonly #key: RecordKey;
-  /** This run has sent a beat, perhaps by an earlier daemon. */
+  /** Whether this run has sent a beat, perhaps from an earlier daemon. */
   #hasBeaten = false;
   #isEnrolled = false;
   #spacedUntilMs = Number.NEGATIVE_INFINITY;
-  /** What the next beat replaces; `null` until that was read. */
+  /** The beat that the next one replaces. `null` until it has been read. */
   #last: { readonly version: string | null; readonly number: number } | null = null;
-  /** A beat whose answer was lost. It is sent again as it is, so that it is known if it lands late. */
+  /** A beat whose reply was lost. It is resent unchanged, so that it is recognized if it lands late. */
   #pending: RecordWrite<Beat> | null = null;
 
   constructor(ports: BeaterPorts, self: Applicant) {
@@ -68,7 +73,7 @@ export class Beater {
     await this.#remember();
   }
 
-  /** Sends one beat, and answers the pause before the next. */
+  /** Sends one beat, and returns the delay before the next. */
   async beat(asked: Pick<Needs, 'interpreters' | 'users'>): Promise<number> {
     const { clock, timers } = this.#ports;
     const earlyMs = (this.accepted?.atMs ?? Number.NEGATIVE_INFINITY) + SPACING.gapMs - clock.monotonicMs();
@@ -88,7 +93,8 @@ export class Beater {
     }
     if (result.kind === 'lost') {
       this.#last = null;
-      // Before this daemon's first beat, the last one of its predecessor may land late. After it, none can.
+      // Before this daemon's first accepted beat, its predecessor's last beat may land late. After that, a conflict
+      // means another machine.
       if (this.accepted !== null && result.found !== null) await this.#displaceByBeat();
       return RETRY_MS;
     }
@@ -109,7 +115,8 @@ export class Beater {
         await this.#displaceByBeat();
         return false;
       }
-      // A new run ends the last one only on the same machine. An exact copy shows by the original, which still answers.
+      // A new run ends the previous one only on the same machine. An exact clone is detected because the original still
+      // answers.
       const { address, run } = before.value.record;
       const router = await traffic.ask(address);
       if (router.kind === 'seen' && router.value.member === name && router.value.run === run) {
@@ -130,7 +137,7 @@ export class Beater {
     const object = await this.#ports.bucket.get(key);
     if (object.kind !== 'seen') return object.kind === 'absent' ? { version: null, number: 0 } : null;
     const read = openRecord(key, object.value, beatSchema);
-    // A later version of Idunn wrote it before a downgrade. A beat is no right, so it may be replaced.
+    // A newer Idunn wrote this before a downgrade. A beat grants nothing, so it may be replaced.
     if (read.kind !== 'seen') return { version: object.value.version, number: 0 };
     const { record, version } = read.value;
     if (this.#hasBeaten && record.run !== this.#ports.clock.bootId) await this.#displaceByBeat();

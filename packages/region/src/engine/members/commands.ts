@@ -26,7 +26,7 @@ type Commands = Pick<
 
 const no = (code: Code, reason: string): Outcome<never> => refused(refusal(code, reason));
 
-/** Changes a member's record, and has every member read it. */
+/** Changes a member's record, and makes every member reread it. */
 export async function changeMember(
   { ports, members }: CommandParts,
   name: string,
@@ -41,7 +41,7 @@ export async function changeMember(
   return changed;
 }
 
-/** Notes moves in the record of their home. A later wish for a service replaces the earlier one. */
+/** Stores requested moves in their home's member record. A later request for a service replaces the earlier one. */
 export const wishMoves = (parts: CommandParts, from: string, wishes: readonly MoveWish[]): Promise<Outcome<unknown>> =>
   changeMember(parts, from, (member) => {
     const others = member.moves.filter((old) => !wishes.some(({ service }) => service === old.service));
@@ -177,7 +177,8 @@ export function regionCommands(parts: CommandParts): Commands {
     },
 
     async beginUpdate() {
-      // No wait between the look and the flag: the claims' engine runs in this process, and reads the flag first.
+      // Do not await between the check and setting the flag. The claims' engine runs in this process, and reads the
+      // flag first.
       const moving = claims.moving();
       if (moving.length > 0) return no('move-open', `${moving.join(', ')} is moving to or from ${members.self}.`);
       members.beater.isUpdating = true;

@@ -12,7 +12,7 @@ import type { Members, MembersPorts } from './members.ts';
 const EVERY_MS = 1_000;
 /** A member's router is asked once it has missed a beat. */
 const ASK_ROUTER_AFTER_MS = 6_500;
-/** The last checks, and the questions to a router, count only when they are at most so far apart. */
+/** The final checks, and consecutive queries to a router, count only if they are at most this far apart. */
 const FRESH_CHECK_MS = 5_000;
 const CALL_AGAIN_MS = 15_000;
 const PAUSE_BETWEEN_ENDS_MS = 600_000;
@@ -24,8 +24,9 @@ export interface SeenEnd {
 }
 
 /**
- * Writes the proof for each run; one that is there stays. The member's own run, the first, is written last: with it
- * the machine shows as ended, and nobody would be called for a service that still waits.
+ * Writes the end proof for each run, keeping any existing one. The member's own run, which is first in the list, is
+ * written last. Its proof makes the machine show as ended, and no incident would be raised for a service that still
+ * waits.
  */
 export async function writeProofs(ports: ChangePorts, { machine, runs, ended }: SeenEnd): Promise<Outcome<'ended'>> {
   for (const run of runs.toReversed()) {
@@ -44,7 +45,7 @@ export async function routerAnswers(traffic: Traffic, name: string, address: str
   return answer.kind === 'seen' && answer.value.member === name;
 }
 
-/** From silence to a question, and from the driver's answer to a proof. */
+/** Turns a member's silence into a question, and the end driver's answer into an end proof. */
 export class EndAsker {
   /** Why the driver's last call for a machine proved nothing. */
   readonly failures = new Map<string, { readonly because: string; readonly atMs: number }>();
@@ -53,9 +54,9 @@ export class EndAsker {
   readonly #options: RegionOptions;
   readonly #emit: (event: MemberEvent) => void;
   readonly #loops: readonly RoundLoop[];
-  /** The last question to each silent member's router, and since when none was answered. */
+  /** For each silent member's router: when it was last queried, and since when it has not answered. */
   readonly #routers = new Map<string, { readonly atMs: number; readonly quietSinceMs: number | null }>();
-  /** What the driver saw, until the bucket has it. */
+  /** What the driver saw, kept until it is written to the bucket. */
   #unwritten: SeenEnd | null = null;
 
   constructor(ports: MembersPorts, members: Members, options: RegionOptions, emit: (event: MemberEvent) => void) {
@@ -104,14 +105,15 @@ export class EndAsker {
     const fromMs = clock.monotonicMs();
     const answers = await routerAnswers(traffic, name, address);
     const own = this.#members.own();
-    // Questions go through the own router. While that is away, the other was not asked, and so is not quiet (I10).
+    // Queries go through this machine's router. While that is down, the other router was not asked, so it does not
+    // count as quiet (I10).
     if (!answers && (own === undefined || !(await routerAnswers(traffic, own.name, own.address)))) {
       this.#routers.delete(name);
       return;
     }
     const atMs = clock.monotonicMs();
     const last = this.#routers.get(name);
-    // A time in which this daemon stood still is no time in which the router was quiet.
+    // Time during which this daemon was stalled does not count as time that the router was quiet.
     const sinceMs = last !== undefined && atMs - last.atMs <= FRESH_CHECK_MS ? (last.quietSinceMs ?? fromMs) : atMs;
     this.#routers.set(name, { atMs, quietSinceMs: answers ? null : sinceMs });
   }
@@ -132,7 +134,7 @@ export class EndAsker {
         [...this.#routers].map(([name, { atMs, quietSinceMs }]) => [name, atMs - (quietSinceMs ?? atMs)]),
       ),
       afterMs: options.afterMs,
-      // EC2 is only asked what has happened. It turns nothing off, so nothing needs pacing.
+      // The EC2 driver only reads the state and powers nothing off, so it needs no pause.
       pauseMs: options.driver.how === 'aws-ec2' ? 0 : (options.pauseMs ?? PAUSE_BETWEEN_ENDS_MS),
     });
   }
@@ -157,7 +159,7 @@ export class EndAsker {
     await this.#members.refresh();
   }
 
-  /** A question that is this member's, and whose every reason was checked again just now. */
+  /** Returns a question that this member holds, after checking all its conditions again. */
   async #holdQuestion(): Promise<EndQuestion | null> {
     const { clock } = this.#ports;
     const question = this.#question();
@@ -172,7 +174,7 @@ export class EndAsker {
     return isFresh && again?.isHeld === true && again.member.name === name ? again : null;
   }
 
-  /** Who won shows in the next listing, so a lost answer needs no settling here. */
+  /** The next listing shows who won, so a lost reply need not be resolved here. */
   async #writeQuestion({ member, run }: EndQuestion): Promise<void> {
     const { bucket, clock, ids } = this.#ports;
     const about = { member: member.name, run };

@@ -7,7 +7,7 @@ const READS_AT_ONCE = 16;
 export interface FolderEntry<T> extends VersionedRecord<T> {
   /** When this version was first read, by the monotonic clock. */
   readonly readMs: number;
-  /** It was there before the first listing, so it may be much older than `readMs` says. */
+  /** The record existed before the first listing, so it may be much older than `readMs` suggests. */
   readonly wasThere: boolean;
 }
 

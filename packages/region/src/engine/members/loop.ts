@@ -2,16 +2,19 @@ import type { Timers } from '@idunn/kernel';
 
 const AFTER_FAULT_MS = 1_000;
 
-/** Rounds of one piece of work, never two at once. */
+/** Runs one piece of work in rounds, never two at once. */
 export interface RoundLoop {
-  /** Answers when a round that began after this call has ended, or the loop has stopped. The first call starts it. */
+  /**
+   * Resolves when a round that began after this call has finished, or the loop has stopped. The first call starts the
+   * loop.
+   */
   run(): Promise<void>;
   stop(): void;
-  /** What the last round threw. The next one comes all the same: a member that stops beating is taken for dead. */
+  /** What the last round threw. The next round still runs, because a member that stops beating is presumed dead. */
   fault(): string | null;
 }
 
-/** `round` answers the pause before the next one. */
+/** `round` returns the delay before the next round. */
 export function roundLoop(timers: Timers, round: () => Promise<number>): RoundLoop {
   let isStopped = false;
   let fault: string | null = null;
@@ -41,7 +44,7 @@ export function roundLoop(timers: Timers, round: () => Promise<number>): RoundLo
       return waiting;
     }
     withdraw();
-    // The round begins a moment later, so that a listener which it tells finds it running.
+    // Start the round in a microtask, so that a listener that it calls sees it as running.
     running = Promise.resolve().then(once);
     return running;
   };

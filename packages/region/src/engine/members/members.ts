@@ -16,7 +16,7 @@ const READ_EVERY_MS = 1_000;
 
 export type MembersPorts = BeaterPorts & { readonly bucket: TimedBucket };
 
-/** The members' engine: it reads who is there, and says that this run is. */
+/** The members' engine: it reads which members are present, and reports this run's own presence. */
 export class Members implements Roster {
   readonly reader: RegionReader;
   readonly beater: Beater;
@@ -119,7 +119,7 @@ export class Members implements Roster {
   know(claims: readonly Claim[]): void {
     const before = canonicalJson(this.#asked());
     this.claims = claims;
-    // Until the next beat, this member seems to have whatever a new claim needs.
+    // Beat now: until the next beat, this member appears to have whatever a new claim needs.
     if (canonicalJson(this.#asked()) !== before) void this.beatNow();
   }
 
@@ -166,7 +166,7 @@ export class Members implements Roster {
 
   async #beat(): Promise<number> {
     const before = this.standing();
-    // An end proof of this run must have been looked for before the run counts as present.
+    // A run counts as present only after checking that there is no end proof for it.
     if (!this.reader.isRead || this.reader.refusal !== null || before === 'displaced') return BEAT_EVERY_MS;
     const pauseMs = await this.beater.beat(this.#asked());
     if (this.standing() === 'displaced') this.#tell();

@@ -12,12 +12,15 @@ import type { EndProof, SeenMember } from '../../ports/roster.ts';
 import { openRecord } from '../write.ts';
 import { type FolderEntry, recordFolder } from './folder.ts';
 
-/** Members and ends are listed when the region's record changed, and this often for a writer that died before that. */
+/**
+ * Members and ends are listed when the region's record changes. They are also listed this often, in case a writer died
+ * before changing it.
+ */
 const LIST_EVERY_MS = 60_000;
 const LIST_IN_SILENCE_EVERY_MS = 10_000;
-/** A beat that was not read for so long says nothing about its member. */
+/** A beat that has not been read for this long is no evidence about its member. */
 const UNREAD_MS = 5_000;
-/** The bucket may have been away for the member too, so it gets this long for its next beat. */
+/** The bucket may have been unreachable for the member too, so the member gets this long for its next beat. */
 const EXCUSED_MS = 5_000;
 
 interface Heard {
@@ -25,7 +28,7 @@ interface Heard {
   readonly run: string;
   readonly changedMs: number;
   readonly readMs: number;
-  /** Before then its silence says nothing. */
+  /** The member's silence is ignored until this time. */
   readonly excusedUntilMs: number;
 }
 
@@ -89,7 +92,7 @@ export class RegionReader {
 
   ends(): readonly KnownEnd[] {
     return this.#ends.entries().map(({ record, readMs, wasThere }) => {
-      // For what is older than this daemon only the wall clock is left. It chooses when to ask, and no more (R9).
+      // For a record older than this daemon, only the wall clock gives its age. It only decides when to ask (R9).
       const byWallMs = wasThere ? this.#clock.wallMs() - (record.ended?.seenMs ?? record.asked.atMs) : 0;
       return { record, ageMs: Math.max(this.#clock.monotonicMs() - readMs, byWallMs) };
     });
@@ -136,7 +139,7 @@ export class RegionReader {
     const object = await this.#bucket.get(key);
     if (object.kind === 'unknown') return false;
     const read = object.kind === 'seen' ? openRecord(key, object.value, beatSchema) : object;
-    // The bucket has answered. Only this member is unknown, so nobody asks for its end or gives it a service.
+    // The bucket did answer. Only this member is unknown, so its end is not requested and it gets no service.
     if (read.kind === 'unknown') {
       this.#unreadableBeats.add(key);
       return true;

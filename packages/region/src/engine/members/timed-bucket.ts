@@ -3,11 +3,11 @@ import type { RegionView } from '../../model/view.ts';
 import type { Bucket } from '../../ports/bucket.ts';
 
 const QUICK_MS = 1_000;
-/** Records are read every second, so an answer that is older means that a request hangs. */
+/** Records are read every second, so an older last reply means that a request is hanging. */
 const RECENT_MS = 3_000;
 const STOPPED = 'the daemon is stopping';
 
-/** A bucket that knows how it answers. */
+/** A bucket that tracks its own latency and failures. */
 export interface TimedBucket extends Bucket {
   isQuick(): boolean;
   health(): RegionView['bucket'];

@@ -9,12 +9,12 @@ import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import { type CommandParts, changeMember, wishMoves } from './commands.ts';
 
 export const UPKEEP_EVERY_MS = 5_000;
-/** A move that has had nowhere to go for so long is dropped, so that it surprises nobody days later. */
+/** A move that has had no destination for this long is dropped, so that it does not happen unexpectedly days later. */
 const HOPELESS_MS = 60_000;
 const REBALANCE_EVERY_MS = 600_000;
-/** A reason to scale must last, so that a reboot or a start buys no machine. */
+/** A reason to scale must last this long, so that a reboot or a start does not add a machine. */
 const SCALE_AFTER_MS = 60_000;
-/** A drain cuts services, and a machine that has just joined is empty. */
+/** Scaling in waits longer, because a drain interrupts services and a machine that has just joined is empty. */
 const SPARE_AFTER_MS = 600_000;
 const SCALE_AGAIN_MS = 600_000;
 const SCALE_EVENTS = {
@@ -24,9 +24,9 @@ const SCALE_EVENTS = {
   shrink: 'shrink-asked',
 } as const;
 
-/** What nobody commands: dropping moves that no longer apply, `rebalance = "auto"`, and `[region.scale]`. */
+/** Background work that needs no command: dropping obsolete moves, `rebalance = "auto"`, and `[region.scale]`. */
 export class Upkeep {
-  /** Of the last call of the scale program. */
+  /** The refusal from the last call of the scale program. */
   scaleRefusal: Refusal | null = null;
   readonly #parts: CommandParts;
   readonly #options: RegionOptions;
@@ -78,7 +78,10 @@ export class Upkeep {
     );
   }
 
-  /** Every member finds the same first move, and its home asks for it. Any move in the region starts the wait anew. */
+  /**
+   * Every member computes the same first move, and the service's home requests it. Any move in the region restarts the
+   * wait.
+   */
   async #rebalance(): Promise<void> {
     const { members, ports } = this.#parts;
     const [peers, claims] = [members.peers(), members.claims];

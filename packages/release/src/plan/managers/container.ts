@@ -5,7 +5,7 @@ import type { ContainerContract } from '../../model/plan.ts';
 import { dockerfileOf } from '../../recipe/schema.ts';
 import type { ManagerPlanning } from './planning.ts';
 
-/** A fixed port needs a network of the container's own. Both engines call their usual one so. */
+/** A fixed port requires the container to have its own network. Both engines call their default one `bridge`. */
 const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
@@ -18,7 +18,7 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
     }
     const { network = usualNetwork(service.port), user } = binding.workload;
     if (user === undefined && host.uid === 0) {
-      // Even without capabilities it could leave root's set-user-id files in the state.
+      // Even without capabilities, a root container could leave setuid-root files in the state.
       const message = 'workload.user is missing: Idunn is root, and an image never runs as root';
       return [faultAt(document, ['workload', 'driver'], 'container-needs-user', message)];
     }

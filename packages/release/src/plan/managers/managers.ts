@@ -35,7 +35,10 @@ export function compileManager(inputs: ManagerInputs): Pick<LaunchContract, 'man
   return planning === undefined ? {} : { manager: planning.compile(inputs) };
 }
 
-/** I11: an old plan neither leaves the confinement that the binding has gained, nor uses a manager that it has lost. */
+/**
+ * I11: an old plan may neither escape confinement that was added to the binding, nor use a manager that was removed
+ * from it.
+ */
 export function stillGrantsManager(contract: ManagerContract | undefined, binding: Binding): boolean {
   const { driver } = binding.workload;
   if (contract === undefined) return !isManaged(binding);

@@ -17,10 +17,12 @@ export interface ManagerInputs {
 export interface ManagerPlanning<Contract extends ManagerContract = ManagerContract> {
   /** The manager runs migrations itself, confined and never as root. So they need no sandbox of Idunn's. */
   readonly confinesTasks?: true;
-  /** What this driver cannot do of what recipe and binding ask. */
+  /** Reports the requests of recipe and binding that this driver cannot meet. */
   check?(inputs: ManagerInputs): readonly ConfigFault[];
-  /** Called only without faults. */
+  /** Called only if there are no faults. */
   compile(inputs: ManagerInputs): Contract;
-  /** Whether today's binding, which names the same driver, grants all that an earlier contract uses (I11). */
+  /**
+   * Whether the current binding, which names the same driver, grants everything that an earlier contract uses (I11).
+   */
   isGranted?(contract: Contract, binding: Binding): boolean;
 }

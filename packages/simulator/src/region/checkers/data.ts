@@ -27,9 +27,10 @@ export function* sources(facts: readonly Dated[]): Iterable<RegionViolation> {
 }
 
 /**
- * Each start is compared with every write that was acknowledged before it. None may be missing that was released, or
- * that the bucket had when its run ended. Any other must lie in a loss that a claim names (R8), unless the machine
- * went on with its own disk, which had dropped it: a machine outside a region loses that as well.
+ * Compares each start with every write acknowledged before it. A write must not be missing if it was released, or was
+ * in the bucket when its run ended. Any other missing write must be within a loss that a claim names (R8). The
+ * exception is a machine that continued on its own disk, which had dropped the write, as would also happen outside a
+ * region.
  */
 export function* losses(facts: readonly Dated[], skewMs: number): Iterable<RegionViolation> {
   const said: readonly Loss[] = facts.flatMap((fact) => (fact.kind === 'claim' ? fact.claim.losses : []));

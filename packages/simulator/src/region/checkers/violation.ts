@@ -1,4 +1,4 @@
-/** The promises of a region, each with a checker of its own. */
+/** The guarantees of a region, each with its own checker. */
 export type RegionPromise =
   | 'one-writer'
   | 'one-home'

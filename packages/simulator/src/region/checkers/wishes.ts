@@ -4,14 +4,14 @@ import { type Dated, nameOf } from '../world/ledger.ts';
 import type { RegionViolation } from './violation.ts';
 
 /**
- * The region does what operators asked for: it starts nothing that is down or removed, forgets no service that was not
- * removed, and starts no older release. A wish may die with its run, if that ended before the claim had it.
+ * The region does what operators asked for. It starts nothing that is down or removed, forgets no service that was not
+ * removed, and starts no older release. A request may be lost if its run ended before the claim recorded it.
  */
 export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
   let wanted: 'running' | 'down' | 'removed' = 'removed';
   let wishedOn: string | null = null;
   let claim: Claim | null = null;
-  /** What was last deployed, and what may have written since. */
+  /** The last deployed release, and those that may have written since. */
   let releases: Digest[] = [];
   for (const fact of facts) {
     const broken = (detail: string): RegionViolation => ({ of: 'as-asked', atMs: fact.atMs, detail });

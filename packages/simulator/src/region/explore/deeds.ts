@@ -13,7 +13,7 @@ import type { RegionPromise } from '../checkers/violation.ts';
 import { nameOf } from '../world/ledger.ts';
 import { type ExploredData, type ExploredMember, type ExploredState, runOf } from './state.ts';
 
-/** Thrown by the deed that breaks a promise. */
+/** Thrown by the action that breaks a guarantee. */
 export class BrokenPromise extends Error {
   readonly of: RegionPromise;
 
@@ -63,7 +63,7 @@ export function start(state: ExploredState, member: ExploredMember): void {
   member.isRunning = true;
 }
 
-/** A write whose condition holds. Every other that was on its way has lost. */
+/** Applies a write whose condition holds. Every other write in flight has lost. */
 export function land(state: ExploredState, by: Run, claim: Claim): void {
   const before = state.claim;
   const home = before.home === null ? [] : [nameOf(before.home)];
@@ -90,7 +90,7 @@ export function learn(state: ExploredState, member: ExploredMember): void {
   member.claim = state.claim;
 }
 
-/** Carries out an action as the ports promise to. `null`: it is refused. */
+/** Performs an action as the ports' contracts specify. Returns `null` if it is refused. */
 export function perform(state: ExploredState, member: ExploredMember, action: ServiceAction): ActionResult | null {
   switch (action.kind) {
     case 'write-claim':

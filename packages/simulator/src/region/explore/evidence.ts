@@ -2,10 +2,12 @@ import { absent, seen, unknown } from '@idunn/kernel';
 import { type Beat, type Claim, REGION_FORMAT, type SeenMember, type ServiceEvidence } from '@idunn/region';
 import { type ExploredMember, type ExploredState, PREPARED, RELEASE, runOf } from './state.ts';
 
-/** Time is abstract: every wait is over, and a member that takes its time is one whose step comes later. */
+/** Time is abstract: every wait has expired, and a slow member is one whose step comes later. */
 const LONG_MS = 3_600_000;
 
-/** What a member knows. Beats are no right, so each says the most that it can: that its member is ready to take. */
+/**
+ * What a member knows. Beats grant nothing, so each makes the strongest statement: that its member is ready to take.
+ */
 export function evidenceOf(state: ExploredState, member: ExploredMember, freshId: string): ServiceEvidence {
   const { claim, tenure, data, local, copier } = member;
   const home = claim?.home ?? null;

@@ -5,13 +5,13 @@ import { StateKeys } from './keys.ts';
 import { beginning, copied, type ExploredState, type RegionBudget, runOf } from './state.ts';
 import { stepsOf } from './steps.ts';
 
-/** A search that meets more has found a loop that never comes back to a known state. */
+/** A search that finds more states than this is in a loop that never returns to a known state. */
 const STATES_LIMIT = 6_000_000;
 
 export interface RegionFinding {
   readonly of: RegionPromise;
   readonly detail: string;
-  /** The shortest way to it. */
+  /** The shortest path to the finding. */
   readonly course: readonly string[];
 }
 
@@ -19,20 +19,20 @@ export interface Explored {
   readonly states: number;
   readonly steps: number;
   readonly highestStamp: number;
-  /** The search ends at the first. */
+  /** The search stops at the first finding. */
   readonly finding: RegionFinding | null;
 }
 
-/** How a state was first reached, and from where a step without a fault leads to it. */
+/** How a state was first reached, and the states that lead to it without a fault. */
 interface Node {
   readonly parent: Node | null;
   readonly step: string;
   readonly calmFrom: Node[];
-  /** The service is served here, or a way without faults leads to a state in which it is. */
+  /** The service is served in this state, or a path without faults leads to a state in which it is. */
   isWell: boolean;
 }
 
-/** Every state of two members and one service, breadth first, over the real decision of the claims. */
+/** Explores every state of two members and one service, breadth first, with the real claim decision. */
 export function exploreRegion(budget: RegionBudget, decide: typeof decideService = decideService): Explored {
   const keys = new StateKeys();
   const first = beginning(budget);

@@ -10,7 +10,7 @@ interface Part {
   readonly ids: readonly string[];
 }
 
-/** Gives states that go on alike the same key: random ids do not count, nor what nobody can read any more. */
+/** Gives the same key to states that behave alike. It ignores random ids and data that can no longer be read. */
 export class StateKeys {
   readonly #parts = new WeakMap<object, Part>();
   readonly #shapes = new Map<string, number>();

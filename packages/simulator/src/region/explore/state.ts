@@ -37,7 +37,7 @@ export interface ExploredMember {
 export interface ExploredState {
   readonly members: readonly ExploredMember[];
   claim: Claim;
-  /** Writes of the claim that are on their way. */
+  /** Writes of the claim that are in flight. */
   late: readonly { readonly by: Run; readonly claim: Claim }[];
   /** By stamp; the position is the place in the list. */
   uploads: Readonly<Record<number, readonly ExploredData[]>>;

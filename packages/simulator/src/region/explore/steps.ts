@@ -11,15 +11,15 @@ import { append, isUploaded, land, learn, perform, place, start, upload } from '
 import { evidenceOf } from './evidence.ts';
 import { type ExploredMember, type ExploredState, type RegionBudget, runOf } from './state.ts';
 
-/** No decision counts further. */
+/** No decision distinguishes more failures than this. */
 const FAILURES_LIMIT = 3;
 const REFUSED = refusal('bucket-unreachable', 'Refused.');
 
 export interface MemberStep {
   readonly name: string;
-  /** The budget that it spends; a step that spends none is one of a world without faults. */
+  /** The budget that the step spends. A step that spends none is not a fault. */
   readonly spends?: keyof RegionBudget;
-  /** Changes a copy of the state. `member` is the copy of the one whose step it is. */
+  /** Changes a copy of the state. `member` is the copy of the member that takes the step. */
   readonly take: (state: ExploredState, member: ExploredMember) => void;
 }
 

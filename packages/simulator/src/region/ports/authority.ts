@@ -10,8 +10,9 @@ const RESTART_MS = 300;
 const PATIENCE_MS = 30_000;
 
 /**
- * One machine's authority, as far as the region can tell. It obeys `HomePort` as the real one does: continuity starts
- * what is admitted only `here`, an arrival needs its stamp, and a deployment announces itself before its handover.
+ * One machine's authority, as the region sees it. It obeys `HomePort` like the real one: continuity starts an admitted
+ * release only when the standing is `here`, an arrival needs its stamp, and a deployment announces itself before its
+ * handover.
  */
 export class FakeAuthority {
   readonly #life: DaemonLife;
@@ -23,7 +24,7 @@ export class FakeAuthority {
     this.#life = life;
   }
 
-  /** Goes on with what the last daemon left. */
+  /** Resumes the work that the last daemon left. */
   start(home: HomePort): void {
     this.#home = home;
     home.subscribe((service) => this.continuity(service));
@@ -77,7 +78,7 @@ export class FakeAuthority {
     if (this.#life.machine.disk.targets.has(service)) this.#change(service, { isHeld });
   }
 
-  /** Brings back what is admitted and does not run. */
+  /** Restarts a service that is admitted but not running. */
   continuity(service: string): void {
     const { machine } = this.#life;
     this.#life.after(RESTART_MS, () => {
@@ -131,7 +132,7 @@ export class FakeAuthority {
     return this.#begin(service, { kind: 'arrive', sealed: { plan: release, release }, stamp, untilMs });
   }
 
-  /** A leave takes the place of whatever is at work, which finds that out at its next step. */
+  /** A leave replaces any work in progress, which notices that at its next step. */
   async #begin(service: string, work: Work): Promise<Outcome<Arrived>> {
     const target = this.#target(service);
     this.#change(service, { work });

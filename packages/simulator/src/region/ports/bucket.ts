@@ -9,14 +9,14 @@ const DEADLINE_MS = 5_000;
 export const LATEST_MS = 40_000;
 const NO_ANSWER = 'The bucket did not answer.';
 
-/** One way of a request. */
+/** The one-way latency of a request. */
 export const wayMs = ({ dice, weather }: MachineWorld): number =>
   dice.hits(weather.slow) ? dice.between(200, 1_500) : dice.between(2, 20);
 
 /** A reset comes at once, a timeout after the deadline. */
 const failureMs = ({ dice }: MachineWorld): number => (dice.hits(0.7) ? dice.between(5, 50) : DEADLINE_MS);
 
-/** Reads the bucket at one instant, and answers later. */
+/** Reads the bucket at one instant, and replies later. */
 export function readBucket<T>(life: DaemonLife, read: () => Evidence<T>): Promise<Evidence<T>> {
   const { world } = life.machine;
   return new Promise((resolve) => {
@@ -36,7 +36,7 @@ export function fakeBucket(life: DaemonLife): Bucket {
   const { world, run } = machine;
   const { store, dice, time } = world;
 
-  // A request that was sent is the world's: it lands whatever becomes of its sender.
+  // A request that was sent lands even if its sender dies.
   const send = (land: () => string | null): Promise<PutAnswer> =>
     new Promise((resolve) => {
       if (!life.isAlive) return;
@@ -73,7 +73,7 @@ export function fakeBucket(life: DaemonLife): Bucket {
       ),
     put(key, bytes, condition) {
       const sent = (): Promise<PutAnswer> => send(() => store.put(run, key, bytes, condition));
-      // Beats would be nearly all points of a run; faults that come by the clock meet them.
+      // Beats are not crash points, or they would be nearly all of them. Timed faults still hit them.
       if (key.startsWith('beats/')) return sent();
       const name = new TextDecoder().decode(bytes).includes('"home":null') ? `release ${key}` : `put ${key}`;
       return life.call(name, async () => {

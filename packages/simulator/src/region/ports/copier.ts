@@ -5,8 +5,8 @@ const COPY_EVERY_MS = 500;
 const SETTLE_MS = 100;
 
 /**
- * Starts a copier, which runs as long as the machine lists it. An upload that is on its way lands whatever becomes of
- * the copier, and sometimes long after.
+ * Starts a copier, which runs as long as the machine lists it. An upload in flight lands even if the copier stops,
+ * sometimes much later.
  */
 export function startCopier(machine: SimulatedMachine, service: string, stamp: number, onWhole: () => void): void {
   const { world, run } = machine;

@@ -1,6 +1,9 @@
 import type { Mark } from '@idunn/region';
 
-/** A database is its last commit, which leads to all before it. Nothing in it ever changes, so a copy costs nothing. */
+/**
+ * A database is represented by its last commit, which links to all earlier ones. It is immutable, so a copy costs
+ * nothing.
+ */
 export interface Commit {
   readonly before: Commit | null;
   readonly length: number;

@@ -5,7 +5,7 @@ import type { Dice } from '../../seed.ts';
 import type { Commit } from './data.ts';
 import type { Weather } from './weather.ts';
 
-/** A transaction of the authority. It is durable, so the next daemon goes on with it. */
+/** A transaction of the authority. It is durable, so the next daemon resumes it. */
 export type Work =
   | { readonly kind: 'deploy'; readonly sealed: SealedRef }
   | { readonly kind: 'arrive'; readonly sealed: SealedRef; readonly stamp: number; readonly untilMs: number }

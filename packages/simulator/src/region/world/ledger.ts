@@ -18,7 +18,7 @@ export type Fact =
       readonly service: string;
       readonly release: Digest;
     }
-  /** Data was set aside as released, so it will be deleted without a question. */
+  /** Data was set aside as released, so it will be deleted without asking. */
   | { readonly kind: 'discarded'; readonly run: Run; readonly service: string; readonly data: Commit }
   /** A program committed a write and acknowledged it. `wallMs` is by its machine's clock. */
   | {
@@ -28,7 +28,7 @@ export type Fact =
       readonly data: Commit;
       readonly wallMs: number;
     }
-  /** A power cut took from a disk what was committed after `data`. */
+  /** A power cut lost the commits after `data` from a disk. */
   | { readonly kind: 'fell-behind'; readonly run: Run; readonly service: string; readonly data: Commit | null }
   | {
       readonly kind: 'uploaded';
@@ -38,7 +38,7 @@ export type Fact =
       readonly position: number;
       readonly data: Commit;
     }
-  /** Data was put in the service's place: from the bucket, or what lay there. */
+  /** Data was installed for the service, from the bucket or from the local disk. */
   | {
       readonly kind: 'installed';
       readonly run: Run;

@@ -2,7 +2,7 @@ import { type Evidence, type Outcome, type Timers, unknown } from '@idunn/kernel
 import type { SimulatedMachine } from './machine.ts';
 import { no } from './no.ts';
 
-/** One daemon, from its start to its death. The dead hear nothing: what they wait for never comes. */
+/** One daemon, from its start to its death. After its death, nothing that it waits for ever resolves. */
 export class DaemonLife {
   readonly machine: SimulatedMachine;
   readonly timers: Timers = { after: (delayMs, fire) => this.after(delayMs, fire) };
@@ -30,13 +30,13 @@ export class DaemonLife {
     return new Promise((resolve) => void this.after(delayMs, resolve));
   }
 
-  /** A place where a fault may strike. It goes on only if the daemon still lives, and not in a pause. */
+  /** A crash point. It returns only if the daemon is still alive, and not during a pause. */
   async point(name: string): Promise<void> {
     if (this.isAlive) this.machine.world.atPoint(this.machine, name);
     if (!this.isAlive || this.machine.isPaused) await this.sleep(0);
   }
 
-  /** A call that changes something, with a point before and after it. */
+  /** A call that changes something, with a crash point before and after it. */
   async call<T>(name: string, work: () => T | Promise<T>): Promise<T> {
     const { ledger, dice } = this.machine.world;
     await this.point(`before ${name}`);
@@ -47,7 +47,7 @@ export class DaemonLife {
     return answer;
   }
 
-  /** A call that may be refused for no reason, before its effect or after it. */
+  /** A call that may be refused at random, before or after its effect. */
   attempt<T>(name: string, work: () => Outcome<T> | Promise<Outcome<T>>): Promise<Outcome<T>> {
     const { dice, weather } = this.machine.world;
     return this.call(name, async () => {
@@ -57,13 +57,13 @@ export class DaemonLife {
     });
   }
 
-  /** A look that may fail for no reason. */
+  /** A read that may fail at random. */
   read<T>(read: () => Evidence<T>): Promise<Evidence<T>> {
     const { dice, weather } = this.machine.world;
     return this.look(() => (dice.hits(weather.refused) ? unknown('the machine had a bad moment') : read()));
   }
 
-  /** A call that only reads. Its answer takes a while, and may be old when it comes. */
+  /** A read-only call. Its reply takes a while, and may be stale when it arrives. */
   async look<T>(read: () => T): Promise<T> {
     if (!this.isAlive) await this.sleep(0);
     const answer = read();

@@ -9,7 +9,7 @@ import { SimulatedRouter } from './router.ts';
 import type { ObjectStore } from './store.ts';
 import type { Weather } from './weather.ts';
 
-/** The world, as a machine and its ports meet it. */
+/** The world as a machine and its ports see it. */
 export interface MachineWorld {
   readonly time: VirtualTime;
   readonly dice: Dice;
@@ -36,7 +36,7 @@ export class SimulatedMachine {
   router: SimulatedRouter = new SimulatedRouter(this);
   daemon: { end(): void } | null = null;
   isOn = false;
-  /** Each is a count of the faults that stand, so that two of them may overlap. */
+  /** The number of active faults of each kind, so that two may overlap. */
   readonly faults = { 'no-bucket': 0, 'no-peers': 0, 'never-ready': 0, 'no-flush': 0, 'late-uploads': 0 };
   readonly #skewMs: number;
   #boots = 0;
@@ -69,7 +69,7 @@ export class SimulatedMachine {
     return { wallMs: () => this.wallMs(), monotonicMs: () => this.world.time.nowMs - bootedMs, bootId: this.run.run };
   }
 
-  /** Fires in this boot or never; what comes due in a pause comes after it. */
+  /** Fires in this boot or never. A timer that is due during a pause fires after it. */
   after(delayMs: number, fire: () => void): () => void {
     const { time } = this.world;
     const boot = this.#boots;
@@ -118,7 +118,7 @@ export class SimulatedMachine {
     return this.disk.databases.get(service)?.data ?? null;
   }
 
-  /** Durably. */
+  /** Replaces the service's data durably. */
   place(service: string, data: Commit | null): void {
     if (data === null) this.disk.databases.delete(service);
     else this.disk.databases.set(service, { data, synced: data.length });
@@ -129,7 +129,7 @@ export class SimulatedMachine {
     this.stopProgram(service);
     this.programs.set(service, program);
     this.world.ledger.note({ kind: 'started', run: this.run, service, data: this.dataOf(service) });
-    // A program writes as it starts, before anybody has asked it anything.
+    // A program writes as it starts, before it gets any request.
     this.write(service);
     return program;
   }
@@ -148,6 +148,6 @@ export class SimulatedMachine {
 export interface Copier {
   readonly stamp: number;
   isFlushing: boolean;
-  /** What it last saw the bucket take. */
+  /** The last upload that it saw the bucket accept. */
   sent: { readonly data: Commit; readonly position: number; readonly untilMs: number } | null;
 }

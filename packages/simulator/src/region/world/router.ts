@@ -1,6 +1,6 @@
 import type { Edge, Run } from '@idunn/region';
 
-/** A machine, as routers meet it. */
+/** A machine as routers see it. */
 interface Host {
   readonly name: string;
   readonly address: string;
@@ -56,7 +56,7 @@ export class SimulatedRouter {
     }
   }
 
-  /** A client's write. Answers how often it was passed on, or `null` if nobody took it. */
+  /** A client's write. Returns how many times it was forwarded, or `null` if no program took it. */
   request(service: string, passes = 0): number | null {
     const machine = this.#machine;
     if (!machine.isOn || machine.isPaused) return null;

@@ -20,7 +20,7 @@ export interface StoredUpload {
 
 const decoded = (bytes: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(bytes));
 
-/** What lies in the bucket. It is always consistent; only the ways to it fail (`ports/bucket.ts`). */
+/** The bucket's content. It is always consistent, and only the requests to it fail (`ports/bucket.ts`). */
 export class ObjectStore {
   readonly objects = new Map<string, BucketObject>();
   readonly claims = new Map<string, Claim>();
@@ -33,7 +33,7 @@ export class ObjectStore {
     this.#ledger = ledger;
   }
 
-  /** Answers the new version, or `null` if the condition does not hold. */
+  /** Returns the new version, or `null` if the condition does not hold. */
   put(by: Run, key: string, bytes: Uint8Array, condition: Condition): string | null {
     if (this.objects.get(key)?.version !== ('version' in condition ? condition.version : undefined)) return null;
     this.#versions += 1;

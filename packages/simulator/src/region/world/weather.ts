@@ -1,4 +1,4 @@
-/** What goes wrong all the time, until the faults stop. Chances are for each request. */
+/** Random background faults, which last until the faults stop. Probabilities are per request. */
 export interface Weather {
   /** The answer of the bucket is lost. */
   readonly lost: number;

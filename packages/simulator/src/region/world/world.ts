@@ -15,9 +15,9 @@ export class RegionWorld implements MachineWorld {
   readonly machines: readonly SimulatedMachine[];
   readonly ids: Ids = { fresh: (prefix) => `${prefix}-${(this.#ids += 1)}` };
   weather: Weather;
-  /** How many outages of the bucket stand. */
+  /** The number of active bucket outages. */
   outages = 0;
-  /** Told of every point that a daemon passes. */
+  /** Called at every crash point that a daemon passes. */
   atPoint: (machine: SimulatedMachine, name: string) => void = () => {};
   #ids = 0;
   #positions = 0;

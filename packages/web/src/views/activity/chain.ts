@@ -3,12 +3,12 @@ import canonicalize from 'canonicalize';
 
 type Entries = readonly HistoryEntryAnswer[];
 
-/** What the page itself has checked. `gaps`: neighbours with entries between them that it does not hold. */
+/** The result of the page's own check. `gaps` counts neighbouring entries between which the page lacks others. */
 export type Chain =
   | { readonly kind: 'broken'; readonly sequence: number; readonly because: string }
   | { readonly kind: 'holds'; readonly digests: number; readonly links: number; readonly gaps: number };
 
-/** `entries` come newest first. A browser has no `subtle` on a page without TLS from another machine. */
+/** `entries` are newest first. `subtle` is missing when the page comes from another machine without TLS. */
 export async function checkChain(entries: Entries, subtle: typeof crypto.subtle | undefined): Promise<Chain> {
   let links = 0;
   for (const [index, entry] of entries.entries()) {
@@ -37,7 +37,10 @@ async function digestOf(entry: HistoryEntryAnswer, subtle: typeof crypto.subtle)
   return digest;
 }
 
-/** The newest page above what is held. If they do not meet, as after a restore or a long absence, the page alone. */
+/**
+ * Prepends the newest page to the loaded entries. If they do not overlap, as after a restore or a long absence, returns
+ * only the page.
+ */
 export function withNewest(held: Entries, page: Entries): Entries {
   const meeting = page.findIndex(({ digest }) => digest === held[0]?.digest);
   if (meeting === 0) return held;

@@ -7,8 +7,8 @@ import { withNewest } from './chain.ts';
 const HELD_LIMIT = 3_000;
 
 /**
- * The history from its newest entry, or from `before`, back as far as `older` has read. It holds one unbroken stretch:
- * a summary that lacked the newer entries would show a finished deployment as running.
+ * The history from its newest entry, or from `before`, back as far as `older` has read. The range has no gaps: a
+ * summary without the newer entries would show a finished deployment as running.
  */
 export function useEntries(subject: string | null, before: string | null, size: number) {
   const query = new URLSearchParams({ limit: `${size}`, ...(subject && { subject }) });
@@ -36,7 +36,7 @@ export function useEntries(subject: string | null, before: string | null, size: 
   return {
     entries,
     refusal: newest?.ok === false ? newest.refusal : refusal,
-    /** The sequence before which there may be more. */
+    /** The sequence number before which there may be more entries. */
     more: last > first ? last : null,
     older: (entries?.length ?? 0) + size > HELD_LIMIT ? null : older,
   };

@@ -1,4 +1,4 @@
-// A worker: dagre lays a graph out in one piece, which would block the page.
+// Runs in a worker, because dagre lays out a graph synchronously, which would block the page.
 import { graphlib, layout } from '@dagrejs/dagre';
 import type { Relation } from './order.ts';
 

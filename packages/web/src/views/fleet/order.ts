@@ -19,7 +19,10 @@ export type StopStatus = TargetStatus['freezes'][number];
 
 export const isFleetWide = ({ clearedBy }: StopStatus): boolean => clearedBy.endsWith(' --fleet');
 
-/** By service: the others that a running batch deploys first. Until they are done, it has no transaction to say so. */
+/**
+ * For each service, the others that a running batch deploys first. Until they are done, the service has no transaction
+ * that shows it is waiting.
+ */
 export type Ahead = ReadonlyMap<string, readonly string[]>;
 
 export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
@@ -32,7 +35,7 @@ export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
   return new Map(entries.filter(([, others]) => others.length > 0));
 }
 
-/** Somebody asked for it and nobody took it down, yet nothing runs: its first deployment did not get through. */
+/** The service was requested and never taken down, yet nothing runs: its first deployment did not succeed. */
 export const isNotUp = ({ health, desired, down, away }: TargetStatus): boolean =>
   health === 'down' && desired === 'up' && down === undefined && away === undefined;
 
@@ -44,7 +47,7 @@ function rankOf(status: TargetStatus, ahead: Ahead): number {
   return isMarked || isNotUp(status) ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
 }
 
-/** Those that match, trouble first. `targets` come by name, and keep that order within a rank. */
+/** The matching targets, those with problems first. `targets` are sorted by name, and keep that order within a rank. */
 export function listed(targets: readonly TargetStatus[], ahead: Ahead, text: string, health: string | null) {
   const wanted = text.trim().toLowerCase();
   return targets
@@ -67,7 +70,7 @@ export interface Relations {
   readonly all: number;
 }
 
-/** At most `limit` of the relations that touch `wanted`, those of its first services first. */
+/** At most `limit` relations that involve `wanted`. Those of services earlier in `wanted` take priority. */
 export function relationsOf(
   targets: readonly TargetStatus[],
   ahead: Ahead,
@@ -92,7 +95,7 @@ export function relationsOf(
     .filter((relation) => placeOf(relation) < place.size)
     .sort((one, other) => placeOf(one) - placeOf(other));
   const shown = all.slice(0, limit);
-  // In an order that health does not change, so that the picture stays.
+  // Sort independently of health, so that the graph's layout stays stable.
   shown.sort((one, other) => (one.dependent + one.provider < other.dependent + other.provider ? -1 : 1));
   return { shown, all: all.length };
 }

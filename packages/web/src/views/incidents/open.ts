@@ -5,8 +5,9 @@ export type OpenIncident = FleetStatus['incidents'][number];
 export const keyOf = ({ subject, code, detail }: OpenIncident): string => `${subject} ${code} ${detail}`;
 
 /**
- * The status has what is too recent to be on record; the record has subjects that are no target here, such as a silent
- * machine. The whole fleet's come first, then the oldest: it is the likeliest cause of the others.
+ * Merges live and recorded incidents. The live status has those too recent to be recorded. The record has subjects that
+ * are not targets here, such as a silent machine. Fleet-wide incidents come first, then the oldest, which is the
+ * likeliest cause of the others.
  */
 export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenIncident[]): readonly OpenIncident[] {
   const shown = new Set(live.map(({ subject, code }) => `${subject} ${code}`));
@@ -15,7 +16,10 @@ export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenI
   return [...new Map(all.map((one) => [keyOf(one), one])).values()].sort((a, b) => order(a).localeCompare(order(b)));
 }
 
-/** The catalogue sends its reader to `idunn status` for the hold's command, which the page has at hand. */
+/**
+ * The catalogue's remedy points to `idunn status` for the command that clears the hold. The page already has that
+ * command.
+ */
 export const remedyOf = ({ code, remedy }: OpenIncident, hold: TargetStatus['hold'] | undefined): string =>
   code === 'continuity-held' && hold ? hold.clearedBy : remedy;
 
@@ -25,12 +29,12 @@ const OF_FLEET = /^(?:doctor|status|certificate list)$/;
 /** The command, the word after it, and its options with their placeholders. */
 const NAMED = /\bidunn ((?:certificate )?[a-z]+)(?: (\w(?:[\w:.-]*\w)?))?((?: --[a-z-]+(?: [A-Z]{3,})?)*)/g;
 
-/** The commands that a remedy names, completed by the subject. One that would lack a word is left out. */
+/** The commands that a remedy names, with the subject filled in. A command that would lack an argument is omitted. */
 export function commandsIn(remedy: string, subject: string, isTarget: (word: string) => boolean): readonly string[] {
   const lines = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', next = '', options = '']) => {
     if (OF_FLEET.test(verb)) return `idunn ${verb}`;
     if (OF_ID.test(verb)) return /^tx-|^batch:|\./.test(next) ? `idunn ${verb} ${next}` : [];
-    // In "idunn up publishes the route" the next word is no target.
+    // In "idunn up publishes the route" the next word is not a target.
     const target = isTarget(next) ? next : subject;
     return OF_TARGET.test(verb) && isTarget(target) ? `idunn ${verb} ${target}${options}` : [];
   });

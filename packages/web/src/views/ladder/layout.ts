@@ -1,13 +1,13 @@
 import type { LadderAnswer, RungAnswer } from '@idunn/client';
 
-/** An edge between two rows, which count from the top. Edges that pass the same row have different lanes. */
+/** An edge between two rows, numbered from the top. Edges that pass the same row have different lanes. */
 export interface Rail {
   readonly top: number;
   readonly bottom: number;
   readonly lane: number;
 }
 
-/** The highest rank stands on top, so that code moves up. */
+/** The highest rank is at the top, so that code moves upwards. */
 export function layOut({ nodes, edges }: Pick<LadderAnswer['topology'], 'nodes' | 'edges'>) {
   const rungs: readonly RungAnswer[] = nodes.toSorted((a, b) => b.rank - a.rank);
   const rowOf = (name: string): number => rungs.findIndex((rung) => rung.name === name);

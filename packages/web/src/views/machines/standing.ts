@@ -52,7 +52,7 @@ const SERVICE_LOOKS: Readonly<Record<RegionServiceAnswer['state'], TargetHealth>
   unknown: 'unknown',
 };
 
-/** Another home's word comes through the bucket, so it is old while that is away. */
+/** Another home's status arrives through the bucket, so it is stale while the bucket is unreachable. */
 export function serviceStanding(
   { state, home }: RegionServiceAnswer,
   { bucket, machine }: RegionAnswer,

@@ -1,6 +1,6 @@
 import type { ServiceWishes } from '@idunn/client';
 
-/** What the form says. An empty field is left to a guess, and the daemon judges the others. */
+/** The form's values. Empty fields are left for the daemon to guess, and it validates the others. */
 export function wishesOf(form: FormData): ServiceWishes {
   const text = (name: string): string => ((form.get(name) as string | null) ?? '').trim();
   const named = ['branch', 'directory', 'target', 'health'].flatMap((name) => (text(name) ? [[name, text(name)]] : []));

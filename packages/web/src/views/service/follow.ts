@@ -24,7 +24,7 @@ const lineOf = (at: string, source: string, text: string): ShownLine => ({
   text: text.replaceAll(COLOURS, ''),
 });
 
-/** Keeps the newest lines, and has them drawn at most ten times a second however fast they come. */
+/** Keeps the newest lines, and renders them at most ten times a second however fast they arrive. */
 function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: AbortSignal) {
   let lines: readonly ShownLine[] = [];
   let isDue = false;
@@ -44,7 +44,7 @@ function onVisibility(tell: () => void): () => void {
   return () => document.removeEventListener('visibilitychange', tell);
 }
 
-/** A browser has six connections for all its tabs, so a hidden tab follows nothing. */
+/** A browser allows six connections across all tabs, so a hidden tab opens no stream. */
 const useIsVisible = (): boolean => useSyncExternalStore(onVisibility, () => !document.hidden);
 
 const outputOf = (events: readonly EventAnswer[]): ShownLine[] =>
@@ -61,7 +61,7 @@ export function useTransaction(id: string) {
   useEffect(() => {
     if (!follows) return undefined;
     const following = new AbortController();
-    // The last lines are drawn after the outcome has ended the stream.
+    // Use a signal that never aborts, because the last lines render after the outcome has closed the stream.
     const add = lineBuffer(setOutput, new AbortController().signal);
     const hear = (data: unknown, name: string): void => {
       if (name === 'snapshot') return setTx(data as TransactionAnswer);
@@ -77,12 +77,15 @@ export function useTransaction(id: string) {
   return { tx, output, refusal };
 }
 
-/** Follows the log of every process. A new `turn` begins again. `ended` is `true` where the stream broke off. */
+/**
+ * Follows the logs of all the target's processes. A new `turn` restarts the stream. `ended` is `true` if the stream
+ * broke off.
+ */
 export function useLog(target: string, previous: boolean, turn: string) {
   const [lines, setLines] = useState<readonly ShownLine[] | null>(null);
   const [ended, setEnded] = useState<RefusalAnswer | boolean>(false);
   const isVisible = useIsVisible();
-  // The lines stay while the daemon is away, but never under the other launch's name.
+  // Keep the lines while the daemon is unreachable, but clear them when the view switches to the other launch.
   useEffect(() => setLines(null), [previous]);
   useEffect(() => {
     if (!isVisible) return undefined;

@@ -7,7 +7,7 @@ const EXPIRABLE = /^(?:warming|incumbent-fenced|write-lease-granted|ready-observ
 
 export const wentWell = (outcome: string): boolean => WELL.has(outcome);
 
-/** Which of cancel and expire to offer. The daemon decides. */
+/** Which of cancel and expire to offer. The daemon makes the final decision. */
 export function withdrawalsOf({ kind, phase }: Pick<TransactionAnswer, 'kind' | 'phase'>): ('cancel' | 'expire')[] {
   const isAutomatic = kind === 'continuity' || kind === 'leave';
   const isLaunching = kind === 'continuity' && CANCELLABLE.test(phase);
@@ -17,7 +17,7 @@ export function withdrawalsOf({ kind, phase }: Pick<TransactionAnswer, 'kind' | 
   ];
 }
 
-/** The transaction after one more event. An event may come twice, so a phase is known by its name. */
+/** Applies one event to the transaction. An event may arrive twice, so phases are matched by name. */
 export function withEvent(tx: TransactionAnswer, event: EventAnswer): TransactionAnswer {
   if (event.event === 'wait') return { ...tx, waitingOn: event.wait };
   if (event.event === 'outcome') return { ...tx, result: event, since: event.at, waitingOn: null };
@@ -36,17 +36,17 @@ export interface PhaseBar {
   readonly phase: string;
   readonly note: string | null;
   readonly tookMs: number;
-  /** `stopped`: the transaction turned back or ended badly in it. */
+  /** `stopped`: the transaction started to roll back or failed in this phase. */
   readonly state: 'reached' | 'stopped' | 'running' | 'waiting';
-  /** Shares of the whole, from 0 to 1. */
+  /** Fractions of the total duration, from 0 to 1. */
   readonly start: number;
   readonly length: number;
 }
 
-/** Lays the phases end to end. Durations are the daemon's; times fill in only where it has said none (F29). */
+/** Lays the phases end to end. Uses the daemon's durations, and timestamps only where it reported none (F29). */
 export function barsOf(tx: TransactionAnswer, nowMs: number): PhaseBar[] {
   const { phases, result, waitingOn } = tx;
-  // A transaction that needs an operator has an outcome, and goes on trying.
+  // A transaction that needs an operator has an outcome, but keeps retrying.
   const isOpen = result === null || result.outcome === 'operator-required';
   const endMs = isOpen ? nowMs : Date.parse(tx.since);
   const lines = phases.map(({ phase, at, tookMs, note }, index) => {

@@ -22,7 +22,7 @@ export const imageCommandWords = (request: Command, own: LaunchWords): LaunchWor
   environment: { ...own.environment, ...ownVariables(request) },
 });
 
-/** The operator's command in the place of the program's own, with the program's directory and variables. */
+/** The operator's command, with the program's working directory and environment. */
 export function commandWords(request: Command, { argv: [own], environment, cwd }: LaunchWords): Outcome<LaunchWords> {
   const path = environment['PATH'] ?? `${dirname(own)}:${DEFAULT_PATH}`;
   const [name = findProgram('bash') ?? '/bin/sh', ...args] = request.command;

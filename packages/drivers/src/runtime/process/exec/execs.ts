@@ -5,10 +5,10 @@ import { identify, vital } from '../../../system/linux/identity.ts';
 import type { ExecCause, ExecEnd, ExecOrders, Executing, RunningExec } from '../../supervisor/executing.ts';
 import type { ExecContext, StartedExec } from './start-exec.ts';
 
-/** A command that may write gets so long to end by itself, in milliseconds. A handover may be waiting for it. */
+/** The grace period of a command that may write. It is short, because a handover may be waiting. */
 const GRACE_MS = 2_000;
 
-/** Most daemons never run a command. */
+/** Loaded on first use, because most daemons never run a command. */
 const load = () => Promise.all([import('./start-exec.ts'), import('./keeping.ts')]);
 
 interface Entry {
@@ -16,12 +16,12 @@ interface Entry {
   cause: ExecCause | null;
   /** Whether a fence ends it. */
   isJoined: boolean;
-  /** Acts on the cause; nothing before the command runs. */
+  /** Stops the command. It does nothing until the command has started. */
   end: (cause: ExecCause) => void;
   lives: () => boolean;
 }
 
-/** The commands of `idunn exec` that run. */
+/** Tracks the running `idunn exec` commands. */
 export class Execs implements Executing {
   readonly #context: ExecContext;
   readonly #entries = new Set<Entry>();
@@ -74,12 +74,12 @@ export class Execs implements Executing {
     const { from } = this.#context.machine;
     const spawned = identify(started.pid, null, from);
     const lives = (): boolean => spawned.kind === 'seen' && vital(spawned.value, from).kind === 'seen';
-    // What it started goes with it: by the end of its namespace, or of its group.
+    // Its children die too, with its pid namespace or its control group.
     const kill = (): void => void (lives() && send(started.pid, 'SIGKILL'));
     const signal = (name: NodeJS.Signals): void => {
       if (!lives()) return;
       const leader = started.leader();
-      // Just born, it leads no group yet.
+      // A process that just started may not lead its group yet.
       if (leader === null || !(send(-leader, name) || send(leader, name))) send(started.pid, name);
     };
     let withdraw = (): void => {};
@@ -87,13 +87,13 @@ export class Execs implements Executing {
     entry.end = (cause) => {
       ending.resolve(cause);
       if (!entry.request.withLease) return kill();
-      // A shell at a terminal ignores SIGTERM. A stop of the tree sends that itself.
+      // An interactive shell ignores SIGTERM, so send SIGHUP. When the whole tree stops, that already sends SIGTERM.
       if (streams.hasTerminal) signal('SIGHUP');
       else if (cause !== 'fenced' && cause !== 'service-stopped') signal('SIGTERM');
       withdraw = this.#context.options.timers.after(GRACE_MS, kill);
     };
     if (entry.cause !== null) entry.end(entry.cause);
-    // One that has exited by itself was not ended for any cause.
+    // A command that already exited by itself gets no cause.
     entry.lives = lives;
     const ended = started.exit.then(async (exit): Promise<ExecEnd> => {
       const { cause } = entry;
@@ -111,7 +111,7 @@ export class Execs implements Executing {
   }
 }
 
-/** The first cause counts. */
+/** Only the first cause is recorded. */
 function tell(entry: Entry, cause: ExecCause): void {
   if (entry.cause !== null || !entry.lives()) return;
   entry.cause = cause;

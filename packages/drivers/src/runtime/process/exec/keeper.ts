@@ -4,12 +4,12 @@ import { text } from 'node:stream/consumers';
 import type { KeeperOrders } from './keeping.ts';
 
 /**
- * Stands beside one command of `idunn exec`, outside its limits. Its input is a pipe from the daemon, and the end of
- * that pipe is the daemon's death: it then ends the command.
+ * The keeper watches one `idunn exec` command, outside the command's limits. Its input is a pipe from the daemon. When
+ * the daemon dies, the pipe closes and the keeper kills the command.
  */
 const orders = JSON.parse(process.argv[2] ?? '') as KeeperOrders;
 
-/** How long a database that is locked is tried for, in milliseconds. */
+/** The busy timeout for a locked database. */
 const PATIENCE_MS = 1_000;
 
 /**
@@ -22,13 +22,13 @@ function holdOpen(file: string): DatabaseSync | null {
     database.exec('PRAGMA schema_version');
     return database;
   } catch {
-    // The command meets the same fault if it needs this database, and says so itself.
+    // If the command needs this database, it reports the same error itself.
     return null;
   }
 }
 
 const { runs } = orders;
-// Root opens no file by a name that the program can change.
+// Drop root first, because the program can change what these paths point to.
 if (runs !== null) {
   process.setgroups?.(runs.stateGid === null ? [] : [runs.stateGid]);
   process.setegid?.(runs.gid);

@@ -7,11 +7,11 @@ import type { RunsAs } from '../../../system/user/words.ts';
 const isSource = import.meta.url.endsWith('.ts');
 const KEEPER = fileURLToPath(new URL(isSource ? './keeper.ts' : './keeper.js', import.meta.url));
 const ARGV = ['--no-warnings', '--v8-pool-size=0', ...(isSource ? ['--conditions=source'] : []), KEEPER];
-/** How long what SIGKILL was sent to may take to be seen gone, in milliseconds. */
+/** How long to wait for processes to disappear after SIGKILL. */
 const KILL_MS = 5_000;
 
 export interface KeeperOrders {
-  /** Directories of the control groups that the command may stand in. */
+  /** The directories of the control groups that may contain the command. */
   readonly groups: { readonly unified: readonly string[]; readonly legacy: readonly string[] };
   /** Held open for a command that may only read them. */
   readonly databases: readonly string[];
@@ -29,7 +29,7 @@ export function startKeeper(orders: KeeperOrders): Promise<Outcome<Keeper>> {
   const keeper = spawn(process.execPath, [...ARGV, JSON.stringify(orders)], {
     cwd: '/',
     env: {},
-    // What ends the daemon's process group must leave it.
+    // Detached, so that it survives a signal to the daemon's process group.
     detached: true,
     stdio: ['pipe', 'pipe', 'ignore'],
   });
@@ -49,7 +49,7 @@ export function startKeeper(orders: KeeperOrders): Promise<Outcome<Keeper>> {
   ]);
 }
 
-/** Kills whoever stands in the groups and removes them; false if somebody outlives that. */
+/** Kills all processes in the groups and removes the groups. Returns false if a process survives. */
 export async function endGroups({ unified, legacy }: KeeperOrders['groups'], timers: Timers): Promise<boolean> {
   for (const directory of unified) killGroup(directory);
   const left = await Promise.all(unified.map((directory) => whenEmpty(directory, KILL_MS, timers)));

@@ -19,9 +19,8 @@ import type { OpenedStreams } from './streams.ts';
 const TRIAL_MS = 10_000;
 
 /**
- * Words before argv that show the machine as it is, but these paths read-only. The pid namespace closes the way to
- * them through /proc, and ends every process with the daemon. They are tried first: a sandbox that fails must not
- * look like a command that did.
+ * An argv prefix that makes these paths read-only. Its pid namespace blocks access through /proc and kills every
+ * process when the daemon dies. It is tested first, so that a broken sandbox does not look like a failed command.
  */
 export async function readOnlyWords(
   bubblewrap: string | null,
@@ -82,7 +81,7 @@ export async function spawnReadOnly(
     child.on('error', () => {}).once('exit', (code, signal) => resolve({ code, signal }));
   });
   const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
-  // Bubblewrap's child is the namespace's init, and that one's is the command.
+  // Bubblewrap's child is the namespace's init, whose child is the command.
   return ok({ pid, pipes, exit, leader: () => firstChild(firstChild(pid)) });
 }
 

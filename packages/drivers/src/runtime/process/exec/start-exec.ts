@@ -40,7 +40,7 @@ export type StartedExec = SpawnedCommand & {
   readonly isJoined: boolean;
 };
 
-/** Every group that a command may stand in: its own, or the one below the activation that it joined. */
+/** The control groups that may contain a command: its own, or the one below the activation that it joined. */
 export function groupsOf({ options, machine }: ExecContext, run: string, activation: string): KeeperOrders['groups'] {
   const mount = machine.room?.hierarchy.mount;
   const paths = [groupOf(machine, run), groupOf(machine, join(activation, JOINED, run))];
@@ -52,7 +52,7 @@ export function groupsOf({ options, machine }: ExecContext, run: string, activat
   };
 }
 
-/** Starts a command under its keeper. `undo` collects what has to be undone afterwards, however it went. */
+/** Starts a command and its keeper. `undo` collects cleanup steps that the caller must run in every case. */
 export async function startCommand(
   request: ExecOrders,
   context: ExecContext,
@@ -120,7 +120,7 @@ async function prepareCommand(request: ExecOrders, context: ExecContext): Promis
   return words.ok ? ok({ ...prepared.value, command: words.value }) : words;
 }
 
-/** It gets the program's limits for itself, so that it cannot use up the program's (I7). */
+/** The command gets its own copy of the program's limits, so that it cannot exhaust the program's (I7). */
 async function confine(request: ExecOrders, context: ExecContext, directory: string, runs: RunsAs | null) {
   const { run, launch, state } = request;
   const { options, machine } = context;

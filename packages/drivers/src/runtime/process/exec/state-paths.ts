@@ -2,7 +2,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/release';
 
-/** Where the state lies: its root, and each store that a link leads out of it. */
+/** The paths of the state: its root, and each store that a symbolic link places outside it. */
 export function statePaths(state: StateContract | null): readonly string[] {
   if (state === null) return [];
   const found = [state.root, ...state.stores.map(({ path }) => join(state.root, path))].filter(existsSync);

@@ -7,15 +7,15 @@ import type { RunsAs } from '../../../system/user/words.ts';
 import type { ExecStreams } from '../../supervisor/executing.ts';
 import type { Attached, Pipes, StandardStream } from '../../supervisor/joining.ts';
 
-/** Standard streams that wait for their command. */
+/** Standard streams opened for a command that has not started yet. */
 export interface OpenedStreams {
   readonly hasTerminal: boolean;
   readonly stdio: readonly [StandardStream, StandardStream, StandardStream];
   /** Where a command that is no child of the daemon opens them. Pipes have no paths. */
   readonly paths?: Attached['streams'];
-  /** Call once the command is born. */
+  /** Call after the command is spawned. */
   attach(pipes: Pipes): ExecStreams;
-  /** Call once no process has them any more, or none ever will. What was written can still be read. */
+  /** Call when no process holds the streams. Buffered output can still be read. */
   close(): void;
 }
 
@@ -23,12 +23,12 @@ type Pipe = { readonly read: number; readonly write: number } | null;
 
 const CLOSE_ON_EXEC = 0o2_000_000;
 
-/** A program that opens `/dev/stdout` needs the permission to. */
+/** Changes the owner, because a program needs permission to open `/dev/stdout`. */
 export function giveDescriptor(descriptor: number, runs: RunsAs | null): void {
   if (runs !== null) fchownSync(descriptor, runs.uid, runs.gid);
 }
 
-/** Real pipes where the runtime can make them: Node's own are sockets, which `/dev/stdin` cannot open. */
+/** Uses real pipes where possible. Node's "pipes" are sockets, which cannot be opened as `/dev/stdin`. */
 export const openPipes = (runs: RunsAs | null): OpenedStreams =>
   streamsOver([pipe(runs), pipe(runs), pipe(runs)], true);
 

@@ -12,12 +12,12 @@ import { giveDescriptor, type OpenedStreams } from './streams.ts';
 const SET_WINDOW_SIZE = 0x5414n;
 /** Between two tries to write to a terminal that is full. */
 const RETRY_MS = 10;
-/** A terminal holds less than this, in bytes. */
+/** An upper bound on a terminal's buffer. */
 const REST_LIMIT_BYTES = 262_144;
 
 /**
- * A pseudo-terminal of the command's own; `null` in a runtime without `node:ffi`. The command never gets the caller's
- * terminal, which it could go on reading after its end.
+ * Opens a new pseudo-terminal; `null` without `node:ffi`. The command never gets the caller's terminal, which a
+ * leftover process could keep reading.
  */
 export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Timers): OpenedStreams | null {
   const calls = libc();
@@ -29,7 +29,7 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
     return null;
   }
   const path = name.toString('utf8', 0, name.indexOf(0));
-  // Held to the end: Node takes a hang-up for the end of the output, though some is unread.
+  // Keep the slave side open: Node treats a hang-up as end of output even if some is unread.
   const slave = openSync(path, constants.O_RDWR | constants.O_NOCTTY);
   giveDescriptor(slave, runs);
   const reader = new ReadStream(master).on('error', () => {});
@@ -39,7 +39,7 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
   };
   resize(size);
 
-  /** Not through the stream: Node blocks the whole process on a terminal that is full. */
+  /** Writes to the descriptor directly, because Node's stream blocks the whole process when the terminal is full. */
   async function write(bytes: Buffer): Promise<boolean> {
     for (let at = 0; at < bytes.length; ) {
       if (reader.destroyed) return false;

@@ -4,12 +4,12 @@ import { resolve } from 'node:path';
 import { takeStreams } from './as-parent.ts';
 import type { GateOrders } from './orders.ts';
 
-/** As a shell ends when it finds no program. */
+/** The exit code of a shell for "command not found". */
 const NOT_FOUND = 127;
 /** A task that is ended before its program runs has not succeeded. */
 const ENDED_BY_SIGTERM = 143;
 
-/** What a launcher does first in a container. Answers the file of the image that the program is. */
+/** Sets up the launcher inside a container. Returns the path of the program in the image. */
 export function enterContainer(
   { argv: [name], environment, portRelay, streams, opened }: GateOrders,
   log: string,
@@ -28,9 +28,10 @@ export function enterContainer(
 }
 
 function takeLog(log: string): void {
-  // A container that somebody starts again has no relay. It ends here, where the opens below would wait for ever.
+  // A container that someone restarts by hand has no log relay. Fail here, because the opens below would block for
+  // ever.
   const relayed = openSync(log, constants.O_WRONLY | constants.O_NONBLOCK);
-  // The output goes past the engine, so no line is lost while the daemon or the engine is away.
+  // Output bypasses the engine, so no line is lost while the daemon or the engine is down.
   for (const descriptor of [1, 2]) {
     closeSync(descriptor);
     if (openSync(log, 'a') !== descriptor) throw new Error('the log did not take the place of the output');

@@ -11,7 +11,7 @@ import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import type { GateOrders } from './orders.ts';
 
-/** The launcher's file: source or built, as this one is. */
+/** The launcher's file, with the same extension as this module. */
 const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './launcher.js';
 const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
 const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
@@ -20,19 +20,18 @@ const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
 
 type Inside = ImagePrograms['inside'];
 
-/** A launcher is a small Node program, and stands under its program's limits. */
+/** The minimum limits that the launcher needs. It is a small Node program that runs under the program's limits. */
 const LEAST = { memoryBytes: 100_663_296, processes: 10 } as const;
 
-/** A launcher that is ready to be started, and what a ticket keeps of it. */
+/** The launcher's command, and what the ticket records about it. */
 export interface LauncherBirth {
   readonly words: LaunchWords;
   readonly gate: NonNullable<Ticket['gate']>;
 }
 
 /**
- * Writes a launcher's orders. `wrapper` holds the program's limits, and holds them from the gate on only: they are
- * measured for the program. The launcher runs where the program will, and the activation's id in its environment is all
- * that the two have in common there.
+ * Writes a launcher's orders. `wrapper` applies the program's limits only after the gate opens, because they are sized
+ * for the program. The launcher's environment holds only the activation's id and directory.
  */
 export async function orderLauncher(
   request: LaunchRequest,

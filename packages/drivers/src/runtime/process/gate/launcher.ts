@@ -8,21 +8,20 @@ import { enterContainer } from './in-container.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders, type GateRefusal } from './orders.ts';
 
 /**
- * Stands in a program's place until the program may write, and then becomes it: the same process, with the same
- * control group, log and death fifo, and nothing of its own left. It needs no daemon to go on waiting. Everything that
- * it opens is closed by the kernel when it becomes the program.
+ * Waits until the program may write, and then execs it. The pid, control group, log and death fifo stay the same. It
+ * keeps waiting without a daemon, and the kernel closes everything that it opened on `exec`.
  */
 const [, , ordersFile] = process.argv;
 if (ordersFile === undefined) throw new Error('the launcher is told where its orders are');
 const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as GateOrders;
 const program = orders.log === undefined ? orders.argv[0] : enterContainer(orders, orders.log);
 
-/** How long the lease row is tried for while its database recovers, in milliseconds. */
+/** How long to retry reading the lease row while its database recovers. */
 const PATIENCE_MS = 2_000;
 /** Connections at once; a daemon needs one. */
 const CONNECTION_LIMIT = 8;
 
-// Node ignores these, and what is ignored stays so in the program; what is caught falls back to the default.
+// Node ignores these signals, and ignored signals survive `exec`. Caught ones are reset to the default.
 for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
 
 const server = createServer((socket) => {
@@ -40,19 +39,19 @@ if (orders.streams !== undefined) runAsParent(program, orders);
 else if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
 else server.listen(orders.socket);
 
-/** Becomes the program, or says why not and goes on waiting. */
+/** Execs the program, or replies with the reason for refusing and keeps waiting. */
 function answer(socket: Socket, line: string): void {
   const because = whyNot(line) ?? becomeProgram();
   socket.end(`${JSON.stringify({ because } satisfies GateRefusal)}\n`);
 }
 
-/** Returns only where a process cannot become another program. */
+/** Returns only if this Node has no `execve`. */
 function becomeProgram(): string {
   process.execve?.(program, [...orders.argv], { ...orders.environment });
   return 'this Node cannot become another program';
 }
 
-/** Null when the gate is open, which is recorded then: nobody opens it again. */
+/** Checks the grant and opens the gate, at most once. Returns the reason for refusing, or `null`. */
 function whyNot(line: string): string | null {
   try {
     const { activation, epoch } = JSON.parse(line) as GateGrant;
@@ -63,7 +62,7 @@ function whyNot(line: string): string | null {
   }
 }
 
-/** The row decides, not whoever reached the socket (I1, I5). */
+/** Only the lease row authorizes the start, because anyone could have reached the socket (I1, I5). */
 function namedByRow(epoch: number): string | null {
   const url = pathToFileURL(orders.lease ?? '');
   url.searchParams.set('mode', 'rw');
@@ -83,7 +82,7 @@ function takeGate(epoch: number): string | null {
   const draft = `${orders.opened}.draft`;
   const opened: GateOpened = { schema: 'idunn.gate-opened/v1', activation: orders.activation, epoch };
   writeFileSync(draft, `${JSON.stringify(opened)}\n`, { mode: 0o600 });
-  // A link appears whole or not at all, and never twice.
+  // `link` is atomic and fails if the file exists, so the gate opens once.
   linkSync(draft, orders.opened);
   unlinkSync(draft);
   return null;

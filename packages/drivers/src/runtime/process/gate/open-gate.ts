@@ -10,9 +10,9 @@ import { readTicket } from '../ticket.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateRefusal } from './orders.ts';
 import { type GateState, gateStateOf, openedFor } from './standing.ts';
 
-/** How long a launcher may take to listen, and to become the program once it has its grant, in milliseconds. */
+/** How long a launcher may take to listen, and to exec the program after its grant. */
 const GATE_MS = 10_000;
-/** Between two looks at a process that is just becoming the program, in milliseconds. */
+/** The polling interval while the launcher execs the program. */
 const LOOK_MS = 1;
 
 export interface GateContext {
@@ -22,15 +22,15 @@ export interface GateContext {
 }
 
 /**
- * Lets exactly this process become its program under the epoch, and answers once it has. A repeat finds it open; a
- * launcher that was told of a grant which its lease row does not name goes on waiting.
+ * Sends the grant to the launcher and returns once it has exec'd the program. Safe to repeat. A launcher keeps waiting
+ * if the lease row does not confirm the grant.
  */
 export async function openGate(handle: ProcessHandle, epoch: number, context: GateContext): Promise<Outcome<'open'>> {
   const before = await whenGateStateKnown(handle, context);
   if (!before.ok) return before;
   if (before.value === 'waiting') {
     const told = await tell(handle, epoch, context);
-    // Somebody else's grant may have opened it meanwhile.
+    // A concurrent grant may have opened the gate meanwhile.
     if (!told.ok && !existsSync(context.files.opened)) return told;
   }
   const after = await whenGateStateKnown(handle, context);
@@ -42,7 +42,7 @@ export async function openGate(handle: ProcessHandle, epoch: number, context: Ga
     : refused(refusal('gate-opened-otherwise', `The gate of ${handle.activation} was opened for epoch ${opened}.`));
 }
 
-/** Who stands in the process of a gated start, as soon as that can be told. */
+/** Waits until it is known whether the process is still the launcher or already the program. */
 export async function whenGateStateKnown(handle: ProcessHandle, context: GateContext): Promise<Outcome<GateState>> {
   const { activation, identity } = handle;
   const ticket = readTicket(context.files);
@@ -73,7 +73,7 @@ async function tell(handle: ProcessHandle, epoch: number, context: GateContext):
   return closed(handle, becauseIn(line));
 }
 
-/** Sends the grant; resolves with what the launcher says, and with nothing when it became the program. */
+/** Sends the grant. Resolves with the launcher's refusal, or with an empty string if it exec'd the program. */
 function exchange(socket: Socket, grant: GateGrant, timers: Timers): Promise<string> {
   return new Promise((resolve) => {
     let text = '';

@@ -1,4 +1,4 @@
-/** What a launcher is told: written before its ticket is taken, read once when it begins. */
+/** The launcher's instructions. They are written before the ticket and read once at its start. */
 export interface GateOrders {
   readonly schema: 'idunn.gate-orders/v1';
   readonly activation: string;
@@ -7,15 +7,15 @@ export interface GateOrders {
   readonly socket: string;
   /** Created exclusively by the launcher before it becomes the program: a gate opens once (I1). A task has none. */
   readonly opened?: string;
-  /** The lease file; its row is read again at the gate. `null`: nothing is waited for. */
+  /** The lease file, whose row the launcher checks before it opens the gate. With `null` it does not wait. */
   readonly lease: string | null;
   /** In a container: the fifo that takes the output. */
   readonly log?: string;
   /** In a container, for an operator's command: the paths of its input, output and errors. */
   readonly streams?: readonly [string, string, string];
-  /** In a container with a fixed port: the words of the relay to it, which is started beside the launcher. */
+  /** For a container with a fixed port: the command of the port relay, which the launcher starts. */
   readonly portRelay?: readonly [string, ...string[]];
-  /** The program, with what holds its limits before it. */
+  /** The program's command, preceded by any wrapper that sets limits. */
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -33,7 +33,7 @@ export interface GateGrant {
   readonly epoch: number;
 }
 
-/** The launcher's answer to a grant that opens nothing; one that opens it is answered by the end of the connection. */
+/** The launcher's reply to a refused grant. An accepted grant just closes the connection. */
 export interface GateRefusal {
   readonly because: string;
 }

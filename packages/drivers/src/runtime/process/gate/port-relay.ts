@@ -4,21 +4,19 @@ import { connect, createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /**
- * Runs in a container whose program listens on a fixed port of the container's own network. It carries connections
- * from the activation's Unix socket to that port, so two builds can run side by side and no port is published. The
- * socket exists only while the program listens, because a probe takes a connection for a sign of life.
- *
- * Words: the socket's path and the port.
+ * Runs in a container whose program listens on a fixed port. It forwards connections from the activation's Unix socket
+ * to that port, so two builds can run side by side and no port is published. The socket exists only while the program
+ * listens, because a probe treats a connection as a sign of life. Arguments: the socket's path and the port.
  */
 const [socket = '', word] = process.argv.slice(2);
 const port = Number(word);
 
 const LOOK_MS = 20;
-/** A program may open other ports first, so those are told only after so many looks. */
+/** A program may open other ports first, so the warning about a wrong port waits for this many checks. */
 const PATIENT_LOOKS = 150;
 const BACKLOG = 4_096;
 
-// It carries the program's last answers, and ends with the container.
+// Ignore SIGTERM to keep forwarding the program's last responses. The relay exits with the container.
 process.on('SIGTERM', () => {});
 
 for (;;) await carry(await whenListening());
@@ -52,7 +50,7 @@ function table(name: string): string {
   }
 }
 
-/** Where a listener at an address of the kernel's table is reached. */
+/** The host to connect to, for a listening address from /proc/net/tcp. */
 function hostOf(address: string): string {
   if (/^0+$/.test(address)) return 'localhost';
   if (address.length > 8 && !address.startsWith('0000000000000000FFFF')) return '::1';
@@ -67,7 +65,7 @@ async function carry(host: string): Promise<void> {
     { address: '::1', family: 6 },
   ];
   const server = createServer({ allowHalfOpen: true }, (outside) => {
-    // An image may have no file of hosts.
+    // Resolve localhost ourselves, because an image may have no /etc/hosts.
     const inside = connect({ host, port, allowHalfOpen: true, noDelay: true, lookup: (_, __, to) => to(null, both) });
     outside.on('error', () => inside.destroy());
     inside.on('error', ({ code }: NodeJS.ErrnoException) => {

@@ -8,13 +8,12 @@ import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import { NSENTER } from '../writable/namespace.ts';
 
-/** Who stands in the process of a gated start. */
+/** Whether the process of a gated start is still the waiting launcher or already the program. */
 export type GateState = 'waiting' | 'program';
 
 /**
- * Who stands in a process, by its argv and by what the launcher makes at its gate. Before it listens, and between its
- * record and the last exec, nobody can say, and that is unknown (I10). An argv is read whole from one image of the
- * process, never from two.
+ * Determines the gate state from the process's argv and the launcher's files. It is unknown before the launcher listens
+ * and during the final `exec` (I10). The kernel never returns a mix of two argvs.
  */
 export async function gateStateOf(
   pid: number,

@@ -2,8 +2,9 @@ import type { LeasePort } from '@idunn/authority';
 import type { Joining } from '../../supervisor/joining.ts';
 
 /**
- * A lease whose row moves only while no joined process of its holder runs (I1). A raised epoch fences the program that
- * compares the row; what joined it compares nothing. Afterwards the row itself keeps new processes out.
+ * Wraps a lease so that its row moves only while none of the holder's joined processes runs (I1). A new epoch fences
+ * the main program, which checks the row, but joined processes do not check it. After the move, the row keeps new ones
+ * from starting.
  */
 export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'withoutJoined'>): LeasePort {
   return {
@@ -20,7 +21,7 @@ export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'without
     async swap(state, request) {
       const holder = request.from.activation;
       if (holder === null) return lease.swap(state, request);
-      // The route is held meanwhile, so they get only a part of the handover's patience.
+      // Requests are held meanwhile, so joined processes get only half of the handover's deadline.
       const moved = await workload.withoutJoined(holder, request.deadlineMs / 2, () => lease.swap(state, request));
       if (moved.kind === 'seen') return moved.value;
       return { kind: 'unknown', because: moved.kind === 'unknown' ? moved.because : 'its joined processes live on' };

@@ -22,7 +22,7 @@ interface Running {
   isCutOff: boolean;
 }
 
-/** The processes that joined activations. What concerns one activation happens in turn. */
+/** Tracks the processes that joined activations. Operations on one activation are serialized. */
 export class Joins implements Joining {
   readonly #context: JoinContext;
   readonly #deaths: DeathWatch;
@@ -69,24 +69,24 @@ export class Joins implements Joining {
     });
   }
 
-  /** What has joined the activation is about to be ended, whether or not its work is done. */
+  /** Marks the activation's joined processes as interrupted, just before they are stopped. */
   cutOff(activation: string): void {
     for (const [key, running] of this.#running) if (key.startsWith(`${activation}/`)) running.isCutOff = true;
   }
 
-  /** The activation's tree is gone. Resolves when the logs of all that had joined it are whole. */
+  /** Call after the activation's process tree is gone. Resolves when the logs of its joined processes are complete. */
   async closeOutputs(activation: string): Promise<void> {
     const files = this.#files(activation);
     for (const name of await joinedNames(files))
       await closeOutput(joinedFiles(files, name), this.#context.options.timers);
   }
 
-  /** The activation's tree is gone. */
+  /** Deletes the files of joined processes, after the activation's process tree is gone. */
   forget(activation: string): Promise<void> {
     return this.#turns.take(activation, () => removeAllJoined(this.#files(activation)));
   }
 
-  /** The process of this name if it runs. What an ended one left is cleared, so that the name is free. */
+  /** Returns the running process of this name. If it has exited, cleans up after it so that the name is free. */
   async #find(activation: string, name: string): Promise<JoinedProcess | null> {
     const known = this.#running.get(`${activation}/${name}`);
     if (known !== undefined) return known.process;
@@ -120,7 +120,7 @@ export class Joins implements Joining {
       identity.manager === undefined ? null : (await this.#context.managed()).joins.exit(activation, name);
     const ended = (spawned?.exit ?? death.promise.then(told)).then(async (exit) => {
       isCutOff = this.#running.get(key)?.isCutOff === true || this.#failedWithMain(activation, exit);
-      // What cannot be cleared now keeps its ticket, and is cleared before the name is used again.
+      // If cleanup fails, the ticket stays, and cleanup runs again before the name is reused.
       await this.#turns.take(activation, () => this.#clear(activation, name)).catch(() => {});
       this.#running.delete(key);
       return exit;
@@ -138,7 +138,7 @@ export class Joins implements Joining {
         return observed.kind === 'seen' ? seen({ ...observed.value, launchedArgv: ticket.argv }) : observed;
       },
       stop: async (graceMs) => {
-        // Its name may be another's by now.
+        // Another process may have taken the name by now.
         if (this.#running.get(key)?.process !== process) return GONE;
         const stopped = await this.#stop(activation, name, graceMs);
         if (stopped.kind !== 'gone') return stopped;
@@ -156,7 +156,7 @@ export class Joins implements Joining {
     return process;
   }
 
-  /** A process that fails after the main one has died may have failed of that. */
+  /** A failure after the main process died may be a consequence of that death. */
   #failedWithMain(activation: string, exit: Exit | null): boolean {
     const files = this.#files(activation);
     const main = ticketIn(files);
@@ -183,7 +183,7 @@ export class Joins implements Joining {
     return stopGroup(directory, graceMs, { from: machine.from, timers: options.timers, killMs: this.#killMs });
   }
 
-  /** `null` where nothing can have joined. */
+  /** The control group's directory; `null` if the activation has no control group. */
   #directory(activation: string, name: string): string | null {
     const { machine } = this.#context;
     const main = ticketIn(this.#files(activation));

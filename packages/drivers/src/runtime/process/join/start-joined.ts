@@ -35,11 +35,11 @@ export interface JoinContext {
 
 export interface Spawned {
   readonly identity: ProcessIdentity;
-  /** `null` under a manager: it is no child of this daemon. */
+  /** `null` under a manager, where the process is not this daemon's child. */
   readonly child: { readonly pipes: Pipes; readonly exit: Promise<Exit> } | null;
 }
 
-/** `exit`: it was over before it could be identified. */
+/** `exit` means that the process exited before it could be identified. */
 type Joined = Outcome<Spawned | { readonly exit: Exit }>;
 
 /** Spawns a process in a group below the activation's. `files` are the activation's own. */
@@ -73,8 +73,8 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, conte
   const { stdio } = request;
   using output = stdio === undefined ? await openOutput(own, request.log, options) : { stdio, [Symbol.dispose]() {} };
 
-  // I1: nothing is awaited from this look to the spawn. A tree that was seen empty has no main process, and whoever
-  // looks at the tree later sees the new process in it.
+  // No `await` between this check and the spawn (I1). Either the main process is already gone and we refuse, or any
+  // later check of the tree sees the new process.
   if (statusOf(main, files, machine.from) !== 'running') return closed(request, NOT_RUNNING);
   if (context.isStopping(activation)) return closed(request, 'it is being stopped');
   makeGroup(group.hierarchy, group.path);
@@ -99,7 +99,7 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, conte
   return ok({ identity: identity.value, child: { pipes, exit } });
 }
 
-/** Through the manager of the main process: a child of the daemon would stand outside its confinement. */
+/** Starts the process through the main process's manager. A child of the daemon would escape the confinement. */
 async function joinManaged(
   request: JoinStart,
   files: ProcessFiles,
@@ -110,7 +110,7 @@ async function joinManaged(
   const unleased = await withoutLease(request, context.options);
   if (unleased !== null) return closed(request, unleased);
   const started = await (await context.managed()).joins.start(request, main, () => {
-    // I1: whoever sees the main process gone after this look also sees the ticket.
+    // The ticket is written first, so any code that sees the main process gone after this check also sees it (I1).
     if (statusOf(main, files, from) !== 'running') return closed(request, NOT_RUNNING);
     return context.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');
   });
@@ -122,7 +122,9 @@ async function joinManaged(
 export const held = (output: Readable | null): Readable | null =>
   output === null ? null : pipeline(output, new PassThrough(), () => {});
 
-/** Why the activation may not write; `null` if it may. A joined process never compares the row itself. */
+/**
+ * Why the activation may not write, or `null`. Checked here because a joined process never reads the lease row itself.
+ */
 async function withoutLease({ state, activation }: JoinStart, { lease }: ProcessDriverOptions): Promise<string | null> {
   if (state === null) return null;
   if (lease === undefined) throw new TypeError('this driver was made without a lease');

@@ -8,8 +8,8 @@ const isPortRelay = (pid: number): boolean =>
   readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').includes(PORT_RELAY);
 
 /**
- * The kernel drops a SIGTERM that the first process of a container does not handle. Anywhere else the same signal
- * would end it at once, so there is nothing to wait for.
+ * Whether a container's first process does not handle SIGTERM. The kernel then drops the signal, so a grace period
+ * would be wasted. Outside a container the same signal would kill it at once.
  */
 export function isDeaf(pid: number, group: string): boolean {
   try {

@@ -3,9 +3,9 @@ import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagedState } from '../../supervisor/manager.ts';
 import type { ManagedNames } from './names.ts';
 
-/** A handover observes at each of its decisions, so an observation takes an answer of this age, in milliseconds. */
+/** How long a manager's reply is reused, because a handover observes before each decision. */
 const FRESH_MS = 1_000;
-/** Neither a status nor a handover waits longer for a manager, in milliseconds. */
+/** The longest that a status or handover waits for a manager. */
 const PATIENCE_MS = 1_000;
 
 interface Answered {
@@ -13,7 +13,7 @@ interface Answered {
   answer: Evidence<string>;
 }
 
-/** Holds what a manager has under an activation's name against what Idunn started there (I4). */
+/** Compares what a manager runs under an activation's name with what Idunn started (I4). */
 export class Disagreements {
   readonly #names: ManagedNames;
   readonly #time: { readonly clock: Clock; readonly timers: Timers };
@@ -34,7 +34,7 @@ export class Disagreements {
     };
     const late = Promise.withResolvers<void>();
     const withdraw = timers.after(PATIENCE_MS, () => late.resolve());
-    // A question that is still open stands for silence, so a manager that hangs costs the wait once.
+    // While the query is pending, its entry reads as "no answer", so a hung manager costs only one wait.
     const take = (state: Evidence<ManagedState>): void => {
       Object.assign(entry, { untilMs: clock.monotonicMs() + FRESH_MS, answer: judge(state, identity) });
     };

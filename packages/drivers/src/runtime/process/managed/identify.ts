@@ -12,7 +12,7 @@ import type { ManagedProcess } from '../../supervisor/manager.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 
-/** Looks at a process that passes through a wrapper: so often, in milliseconds, and so many times. */
+/** Polling for a wrapper to exec the program: the interval and the number of attempts. */
 const LOOK_MS = 2;
 const LOOKS = 2_500;
 
@@ -46,13 +46,16 @@ export async function identifyManaged(
   }
 }
 
-/** Such as `setpriv … -- PROGRAM`. In the middle of an exec a process has no words at all. */
+/** Detects a wrapper such as `setpriv … -- PROGRAM`. During an `exec`, argv is briefly empty. */
 function isWrapper(words: readonly string[], { argv, gate }: Ticket): boolean {
   const launched = gate?.launcher.argv ?? argv;
   return words.length === 0 || words.some((_, at) => at > 0 && digestJson(words.slice(at)) === launched);
 }
 
-/** Stopping kills the whole group. So one that holds an older process, such as the manager, is not the program's. */
+/**
+ * The program's control group, or `null` if it also holds an older process such as the manager. Stopping kills the
+ * whole group.
+ */
 function exclusiveGroup({ pid, startTime }: ProcessIdentity, unified: Hierarchy): string | null {
   const group = ownGroup(unified, readFileSync(`/proc/${pid}/cgroup`, 'utf8'));
   if (group === null || group === '/' || group.startsWith('/..')) return null;

@@ -15,7 +15,7 @@ import type { Managed, ManagedProcesses } from './processes.ts';
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 
-/** The further processes of managed activations. Each has a name and a group of its own at the manager. */
+/** The joined processes of activations under a manager. Each has its own name and control group there. */
 export class ManagedJoins {
   readonly #processes: ManagedProcesses;
   readonly #context: ProcessContext;
@@ -64,7 +64,7 @@ export class ManagedJoins {
     return one === null ? absent : this.#processes.find(one);
   }
 
-  /** The first of an activation's further processes that is not proven gone. */
+  /** Returns the first joined process of an activation that is not proven gone. */
   async findAny(activation: string): Promise<Evidence<FoundProcess>> {
     for (const name of await joinedNames(processFiles(this.#context.options.roots.runtime, activation))) {
       const found = await this.find(activation, name);
@@ -82,7 +82,7 @@ export class ManagedJoins {
         const found = await this.find(activation, each);
         if (found.kind === 'unknown') return found;
         const identity = found.kind === 'seen' ? found.value.identity : null;
-        // The history of a job tells how it ended, and the manager forgets that with the name.
+        // Read the exit before removal: the job history needs it, and the manager forgets it with the name.
         return this.#processes.stop(`${activation}.${each}`, identity, graceMs, () => this.exit(activation, each));
       }),
     );
@@ -94,7 +94,10 @@ export class ManagedJoins {
     return one === null ? null : this.#processes.exit(one.name, one.contract);
   }
 
-  /** The activation's ticket stands in for one that cannot be read: the manager and the record still tell. */
+  /**
+   * If the process's ticket is unreadable, use the activation's. The manager and the process record still give the
+   * status.
+   */
   #managed(activation: string, name: string): Managed | null {
     const files = this.#files(activation, name);
     const own = readTicket(files);

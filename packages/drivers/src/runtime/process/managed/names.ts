@@ -8,7 +8,7 @@ import type { ManagedState, Managers, ProcessManager } from '../../supervisor/ma
 
 const ENDING = '.json';
 
-/** Says that a manager may hold something under a name. */
+/** Records that a manager may have a unit under this name. */
 export interface ManagedName {
   readonly schema: 'idunn.managed-name/v1';
   readonly name: string;
@@ -19,14 +19,14 @@ export interface ManagedName {
 }
 
 /**
- * The names that were given to managers. Each is on the disk from before its start until its manager has forgotten
- * it, so nothing is left there unnoticed (I6).
+ * The names given to managers. Each is on disk from before its start until the manager has removed it, so nothing is
+ * leaked (I6).
  */
 export class ManagedNames {
   readonly #managers: Managers;
   readonly #onHint: (name: string) => void;
   readonly #opened = new Map<string, Promise<Outcome<ProcessManager>>>();
-  /** A manager forgets the exit with the name. */
+  /** Exits are cached, because a manager forgets them when the name is removed. */
   readonly #exits = new Map<string, Exit>();
 
   constructor(managers: Managers, onHint: (name: string) => void) {
@@ -66,7 +66,7 @@ export class ManagedNames {
     return files.flatMap((file) => this.read(file.slice(0, -ENDING.length)) ?? []);
   }
 
-  /** What the manager holds under the name. */
+  /** Asks the manager for the state of a name. */
   async ask(name: string, contract: ManagerContract): Promise<Evidence<ManagedState>> {
     const manager = await this.manager(contract.driver);
     if (!manager.ok) return unknown(manager.refusal.reason);
@@ -81,12 +81,12 @@ export class ManagedNames {
     return this.#exits.get(name) ?? null;
   }
 
-  /** Of an activation, those of its further processes too. */
+  /** Drops the cached exit. For an activation, also drops those of its joined processes. */
   forgetExit(name: string): void {
     for (const key of this.#exits.keys()) if (key === name || key.startsWith(`${name}.`)) this.#exits.delete(key);
   }
 
-  /** Makes the manager end and forget the name. Its record stays for a later try where that fails. */
+  /** Makes the manager stop and remove the name. On failure the record stays, for a later retry. */
   async remove(name: string, contract: ManagerContract): Promise<Outcome<'removed'>> {
     const manager = await this.manager(contract.driver);
     if (!manager.ok) return manager;

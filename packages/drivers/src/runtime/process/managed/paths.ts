@@ -15,8 +15,8 @@ type Paths = ManagedStart<ManagerContract>['paths'];
 export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
 
 /**
- * What one process needs beyond the system's own directories. It is never the authority's part of the activation, nor
- * a directory that holds other activations or releases.
+ * The paths that a process needs besides the system's. They never include Idunn's private files, other activations or
+ * other releases.
  */
 export function pathsOf(
   request: StartRequest,

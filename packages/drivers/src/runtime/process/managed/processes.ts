@@ -15,7 +15,7 @@ import { isDeaf } from './deaf.ts';
 import { type IdentityContext, identifyManaged } from './identify.ts';
 import { type ManagedNames, unreachable } from './names.ts';
 
-/** One process under a manager, the main one of an activation or a further one. */
+/** One process under a manager: an activation's main process or a joined one. */
 export interface Managed {
   readonly name: string;
   readonly files: ProcessFiles;
@@ -23,7 +23,7 @@ export interface Managed {
   readonly contract: ManagerContract;
 }
 
-/** A manager learns of an exit a moment after /proc shows it: looks, and milliseconds between them. */
+/** A manager learns of an exit shortly after /proc shows it. Poll this many times, at the interval below. */
 const EXIT_LOOKS = 20;
 /** The exit of a job or command is its result, so it is worth a longer wait. */
 const TASK_EXIT_LOOKS = 400;
@@ -34,7 +34,7 @@ export class ManagedProcesses {
   readonly names: ManagedNames;
   readonly #context: IdentityContext & { readonly killMs: number };
   readonly #turns = new Turns();
-  /** Names whose start this daemon waits for. Any other start without a record was cut off. */
+  /** The names that this daemon is starting now. Any other start without a process record was interrupted. */
   readonly #starting = new Set<string>();
 
   constructor(names: ManagedNames, context: IdentityContext & { readonly killMs: number }) {
@@ -42,7 +42,7 @@ export class ManagedProcesses {
     this.#context = context;
   }
 
-  /** `begin` takes the ticket. Before it nothing is written, so a manager that is away leaves no doubt behind. */
+  /** `begin` writes the ticket. Nothing is written earlier, so an unreachable manager leaves no ambiguous state. */
   async start(one: Managed, start: ManagedStart<ManagerContract>, begin: () => Promise<Outcome<unknown>>) {
     const { name, contract, ticket } = one;
     this.names.forgetExit(name);
@@ -60,7 +60,7 @@ export class ManagedProcesses {
       const started = await manager.value.start(start);
       const taken = started.ok ? await this.#take(one, started.value, start.request.command.argv[0]) : started;
       if (taken.ok) return taken;
-      // Its exit is noted first.
+      // Query first, to cache the exit before the removal.
       await this.names.ask(name, contract);
       await this.names.remove(name, contract);
       return taken;
@@ -84,7 +84,7 @@ export class ManagedProcesses {
     return ok(identity.value);
   }
 
-  /** The manager names the pid before and after it is read, so it was not recycled in between. */
+  /** The manager must report the same pid before and after /proc is read, which rules out a recycled pid. */
   async #identify(one: Managed, named: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
     const { name, contract } = one;
     const identity = await identifyManaged(named, one, this.#context);
@@ -95,7 +95,7 @@ export class ManagedProcesses {
     return value.kind === 'running' && value.pid === named.pid && value.run === named.run ? identity : absent;
   }
 
-  /** `absent` when nobody of it runs and its manager will start nobody. */
+  /** `absent` means that none of its processes runs and the manager will start none. */
   async find(one: Managed): Promise<Evidence<FoundProcess>> {
     const { name, contract, files, ticket } = one;
     if (this.#starting.has(name)) return unknown(`${contract.driver} is starting it`);
@@ -108,7 +108,8 @@ export class ManagedProcesses {
     const living = directory === null ? NO_HIERARCHY : populated(directory);
     if (living.kind !== 'absent') return living.kind === 'seen' ? seen({ identity, main: 'ended' }) : living;
     if (this.names.read(name) === null) return absent;
-    // Somebody may have started it again by hand. That run is never the activation's, and it has to end like one.
+    // Someone may have restarted the unit by hand. That run does not count as the activation, but must be stopped with
+    // it.
     const state = await this.names.ask(name, contract);
     if (state.kind !== 'seen') return state;
     const { value } = state;
@@ -116,7 +117,10 @@ export class ManagedProcesses {
     return isOver ? absent : seen({ identity, main: 'ended' });
   }
 
-  /** A start that was cut off is taken over if it runs. Else it is withdrawn, so that it cannot begin later (I1). */
+  /**
+   * Recovers an interrupted start: adopts the process if it runs, and otherwise removes the unit so that it cannot
+   * start later (I1).
+   */
   async #findUnrecorded(one: Managed): Promise<Evidence<FoundProcess>> {
     const { name, contract } = one;
     if (this.names.read(name) === null) return absent;
@@ -135,8 +139,8 @@ export class ManagedProcesses {
   }
 
   /**
-   * Ends the group, and makes the manager forget the name: from then on nobody can start it again by hand. Without an
-   * identity, `find` has called it absent.
+   * Stops the control group and removes the name from the manager, so that nobody can restart it by hand. `identity` is
+   * `null` if `find` returned absent.
    */
   async stop(
     name: string,
@@ -150,7 +154,7 @@ export class ManagedProcesses {
     if (identity.bootId !== from.bootId) return this.#remove(name).then(() => GONE);
     const directory = this.#directory(identity);
     if (directory === null) return NO_HIERARCHY;
-    // Where the daemon may not signal the processes, the manager ends them.
+    // If the daemon may not signal the processes, the removal below makes the manager stop them.
     const waitMs = isDeaf(identity.pid, directory) ? 0 : graceMs;
     const stopped = await stopGroup(directory, waitMs, this.#context).catch(() => null);
     await beforeRemoval?.();
@@ -166,7 +170,7 @@ export class ManagedProcesses {
     if (contract === undefined) return GONE;
     const { from } = this.#context;
     const state = await this.names.ask(name, contract);
-    // A run that somebody started by hand may stand in another group.
+    // A run that someone started by hand may be in another control group.
     const run =
       state.kind === 'seen' && state.value.kind === 'running' ? identify(state.value.pid, null, from) : absent;
     const removed = await this.names.remove(name, contract);
@@ -174,7 +178,7 @@ export class ManagedProcesses {
     return run.kind === 'seen' && vital(run.value, from).kind !== 'absent' ? outlives(name) : GONE;
   }
 
-  /** How a process that has ended did so, as far as its manager knows. */
+  /** Asks the manager how an exited process ended. */
   async exit(name: string, contract: ManagerContract): Promise<Exit | null> {
     const looks = name.includes('.') ? TASK_EXIT_LOOKS : EXIT_LOOKS;
     for (let left = looks; left > 0 && this.names.exit(name) === null; left -= 1) {

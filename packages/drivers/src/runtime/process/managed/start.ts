@@ -9,7 +9,7 @@ import { readTicket, takeTicket } from '../ticket.ts';
 import { prepareLaunch } from './launch.ts';
 import type { ManagedProcesses } from './processes.ts';
 
-/** Starts the program of an activation through its manager, once, ever (I1, I6). */
+/** Starts an activation's program through its manager, at most once (I1, I6). */
 export async function startManaged(
   request: StartRequest,
   contract: ManagerContract,

@@ -24,7 +24,7 @@ export interface ManagedContext {
   readonly machine: ProcessHost;
   readonly digests: FileDigests;
   readonly killMs: number;
-  /** The process of this name may have ended. */
+  /** Called when the process of this name may have exited. */
   readonly onHint: (name: string) => void;
 }
 
@@ -61,7 +61,9 @@ export class ManagedSupervisor {
     return joined.kind === 'seen' ? seen({ identity, main: 'ended' }) : joined;
   }
 
-  /** Of an activation without a ticket, that the machine shows nothing of: a manager may still run it (I10). */
+  /**
+   * Asks the managers about an activation that has no ticket and no visible process. A manager may still run it (I10).
+   */
   async findByName(activation: string): Promise<Evidence<never>> {
     if (existsSync(this.#files(activation).gone)) return absent;
     for (const { name, contract } of await this.#namesOf(activation)) {
@@ -83,14 +85,14 @@ export class ManagedSupervisor {
     return changed.kind === 'seen' ? seen({ ...observed.value, changed: changed.value }) : observed;
   }
 
-  /** I1: the end of an activation is that of its further processes too, one that is just starting included. */
+  /** Stops an activation together with its joined processes, including one that is just starting (I1). */
   async stop(handle: ProcessHandle, graceMs: number, joins: Pick<Joining, 'withoutJoined'>): Promise<StopAnswer> {
     const [main, further] = await Promise.all([
       this.processes.stop(handle.activation, handle.identity, graceMs),
       joins.withoutJoined(handle.activation, graceMs, async () => null),
     ]);
     if (further.kind === 'unknown') return further;
-    // The names outlive a runtime directory that was lost with the tickets.
+    // Also stop by name, because the names survive the loss of the runtime directory and its tickets.
     for (const { name } of main.kind === 'gone' ? await this.#namesOf(handle.activation) : []) {
       const left = await this.processes.stop(name, null, 0);
       if (left.kind !== 'gone') return left;
@@ -103,7 +105,9 @@ export class ManagedSupervisor {
     return hasEnded ? this.processes.exit(ticket.activation, contract) : null;
   }
 
-  /** A manager tells of a name, and copies its output, once this daemon has asked for it. */
+  /**
+   * Queries each name once, because a manager sends events and output only for names that this daemon has asked about.
+   */
   async listen(activation: string): Promise<void> {
     for (const { name, contract } of await this.#namesOf(activation)) await this.#names.ask(name, contract);
   }
@@ -142,7 +146,7 @@ export class ManagedSupervisor {
     this.#names.close();
   }
 
-  /** Removes the names whose activation was retired, or ran in an earlier boot. Answers the first refusal. */
+  /** Removes the names of activations that were retired or ran in an earlier boot. Returns the first refusal. */
   async clear(target: string | null, retired?: string): Promise<Outcome<'removed'>> {
     let outcome: Outcome<'removed'> = ok('removed');
     for (const record of await this.#names.all()) {

@@ -4,7 +4,7 @@ import { type LaunchInput, launchWords } from '../../activations/launch-words.ts
 import { executedWords } from '../program-file.ts';
 import type { RehearsalOrders } from './result.ts';
 
-/** The companions that a rehearsal starts. `before` are the words that set user and limits. */
+/** The companions that a rehearsal starts. `before` is the argv prefix that sets user and limits. */
 export function companionWords(
   context: LaunchInput,
   before: readonly string[],

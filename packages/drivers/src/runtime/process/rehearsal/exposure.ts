@@ -5,7 +5,7 @@ import { namesPath, wayToState } from '@idunn/release';
 import type { SecretValue } from '../../../system/secrets/records.ts';
 import { unavailable } from '../writable/namespace.ts';
 
-/** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
+/** Without a sandbox, allows a rehearsal only if nothing given to the program points to the live state (I7). */
 export function keptToCopy(
   { target, launch, state }: Pick<RehearsalRequest, 'target' | 'launch' | 'state'>,
   secrets: readonly SecretValue[],

@@ -29,7 +29,7 @@ export function searchFor({ launch, state, tree }: ProgramView, uid: number): Da
   };
 }
 
-/** What is at stake with a database outside the stores, and the lines of the recipe that make it one. */
+/** A warning about a database outside the stores, with the recipe lines that would make it a store. */
 export function strayWarning(file: string, { launch, state, tree }: ProgramView): string {
   const name = posix.basename(file);
   const id = unusedId(name, state?.stores ?? []);
@@ -69,7 +69,7 @@ function unusedId(name: string, stores: StateContract['stores']): string {
   return ids.find((id) => stores.every((store) => store.id !== id)) ?? stem;
 }
 
-/** SQLite's own words for a file that it cannot create or write, which its bindings pass on. */
+/** SQLite's error messages for a file that it cannot create or write. Its bindings pass them on. */
 const CANNOT_WRITE = /unable to open database file|attempt to write a readonly database|SQLITE_(?:CANTOPEN|READONLY)/;
 
 /** A program that tries to create its database in the read-only release leaves no file to find, only its output. */

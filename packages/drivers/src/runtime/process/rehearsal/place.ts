@@ -9,19 +9,19 @@ const PREFIX = 'rehearsal-';
 
 /** Everything that one rehearsal makes on disk. */
 export interface RehearsalPaths {
-  /** The id that its processes carry; names its directory and its activation directory. */
+  /** The id in its processes' environment. It also names its directory and activation directory. */
   readonly id: string;
   readonly directory: string;
   readonly copy: string;
   readonly log: string;
   readonly files: ProcessFiles;
-  /** The manager's contract, from before a container of the rehearsal is made. */
+  /** The manager's contract, written before the rehearsal's container is created. */
   readonly contract: string;
   /** Written by the rehearser. */
   readonly result: string;
 }
 
-/** Where rehearsals are made: the directory of each is there before anything else of it is, and goes last. */
+/** The directories of rehearsals. Each is created first and removed last, so that leftovers can always be found. */
 export class RehearsalDirectories {
   readonly #directory: string;
   readonly #runtime: string;
@@ -53,7 +53,7 @@ export class RehearsalDirectories {
     await mkdir(directory, { recursive: true, mode: 0o700 });
   }
 
-  /** Every place that was begun and not ended. */
+  /** Lists the rehearsals that have not been cleaned up. */
   async all(): Promise<readonly RehearsalPaths[]> {
     const names = await namesIn(this.#directory);
     return names
@@ -62,7 +62,7 @@ export class RehearsalDirectories {
   }
 }
 
-/** Removes all that a rehearsal made. Only when none of its processes is left. */
+/** Removes a rehearsal's files. Call it only when none of its processes is left. */
 export async function removePlace({ directory, copy, files }: RehearsalPaths): Promise<void> {
   for (const path of [files.directory, files.own, dirname(copy), directory]) await removeTree(path);
 }

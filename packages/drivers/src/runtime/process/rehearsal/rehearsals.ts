@@ -31,7 +31,7 @@ import { stage } from './stage.ts';
 
 /** How long the rehearser itself may take to begin and to end, in milliseconds. */
 const REHEARSER_MS = 20_000;
-/** How long a process that SIGKILL was sent to may take to be seen gone, in milliseconds. */
+/** How long to wait for a process to disappear after SIGKILL. */
 const KILL_MS = 5_000;
 /** Last lines of the program's log in a refusal. */
 const LAST_LINES = 20;
@@ -42,13 +42,13 @@ export interface RehearsalContext {
   readonly ports: () => Ports;
 }
 
-/** Runs programs on copies of their state, and leaves nothing of it. */
+/** Runs programs on copies of their state, and cleans up afterwards. */
 export class Rehearsals {
   readonly logs: LogKeeper;
   readonly #context: RehearsalContext;
   readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
   readonly #places: RehearsalDirectories;
-  /** Ids of this daemon's own; any other place was left by one that died. */
+  /** The ids of this daemon's rehearsals. Any other directory was left by a daemon that died. */
   readonly #running = new Set<string>();
   readonly #findSandbox: FindSandbox;
 
@@ -74,7 +74,9 @@ export class Rehearsals {
     }
   }
 
-  /** Ends what a crash left of rehearsals: processes first, then their copies (I6). Answers what cannot be ended. */
+  /**
+   * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
+   */
   async sweep(): Promise<readonly string[]> {
     const left: string[] = [];
     for (const place of await this.#places.all()) {
@@ -91,7 +93,7 @@ export class Rehearsals {
   ): Promise<Outcome<RehearsalPass>> {
     const { target, rehearsal } = request;
     const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
-    // Only a container confines its own rehearsal. Under any other manager it is never without the sandbox.
+    // A container confines its own rehearsal. Any other manager requires the sandbox.
     if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
     if (sandbox.ok && sandbox.value !== null && !existsSync(request.state.root)) {
       return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
@@ -176,7 +178,7 @@ export class Rehearsals {
     }
   }
 
-  /** What the rehearser said, with what the program said last: secrets never among it. */
+  /** Combines the rehearser's result with the program's last output, redacted. */
   async #verdict(request: RehearsalRequest, place: RehearsalPaths, view: ProgramView): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(place.result);
     if (result?.passed === true && result.databases.length === 0) return ok('passed');
@@ -205,7 +207,10 @@ export class Rehearsals {
     );
   }
 
-  /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
+  /**
+   * Kills the rehearsal's processes and removes its files. If a process survives, keeps the files and returns the
+   * reason.
+   */
   async #end(place: RehearsalPaths): Promise<string | null> {
     const { options, machine, ports } = this.#context;
     const { from } = machine;

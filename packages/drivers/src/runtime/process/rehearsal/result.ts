@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { readIfThere } from '../../../system/files.ts';
 import type { ProbeWords } from '../../activations/probe-words.ts';
 
-/** What the rehearser is told. */
+/** The rehearser's instructions. */
 export interface RehearsalOrders {
   readonly schema: 'idunn.rehearsal-orders/v1';
-  /** The program, with what holds its limits before it. */
+  /** The program's command, preceded by any wrapper that sets limits. */
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd: string;
@@ -32,20 +32,20 @@ export interface RehearsalOrders {
 const resultSchema = z.strictObject({
   schema: z.literal('idunn.rehearsal-result/v1'),
   passed: z.boolean(),
-  /** What was found last, in words. */
+  /** A readable summary of the last probe. */
   said: z.string(),
   /** HTTP status or exit code of the last probe. */
   status: z.int().nullable(),
-  /** The begin of the last answer. */
+  /** The start of the last response. */
   body: z.string().nullable(),
   /** SQLite files outside the stores. */
   databases: z.array(z.string().max(4_096)).max(5).default([]),
 });
 
-/** The verdict of a rehearser that lived to say it. */
+/** The result that the rehearser writes, unless it dies first. */
 export type RehearsalResult = z.infer<typeof resultSchema>;
 
-/** `null` when there is none, or none that can be read. */
+/** Returns `null` if the file is missing or unreadable. */
 export async function readResult(file: string): Promise<RehearsalResult | null> {
   const text = await readIfThere(file);
   if (text === null) return null;

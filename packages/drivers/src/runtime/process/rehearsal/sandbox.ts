@@ -6,27 +6,27 @@ import { whyUnable } from '../../../system/sandbox/unable.ts';
 /** How long a trial of the sandbox may take, in milliseconds. */
 const TRIAL_MS = 10_000;
 
-/** Bubblewrap's `/dev/shm` is its caller's alone, and under a root daemon the program has another user. */
+/** Bubblewrap's `/dev/shm` is writable only by its caller, but under a root daemon the program has another user. */
 export const READ_ONLY_MACHINE = '--ro-bind / / --dev /dev --chmod 1777 /dev/shm --proc /proc'.split(' ');
 
-/** What a rehearsal sees under its own names. */
+/** The paths that a rehearsal sees in its sandbox. */
 export interface SandboxView {
-  /** Shown in the place of the living state, which nobody inside can reach. */
+  /** Mounted over the live state, which is then unreachable from inside. */
   readonly copy: string;
   readonly stateRoot: string;
   readonly activationDirectory: string;
-  /** Where the rehearser writes what came of it. */
+  /** Where the rehearser writes its result. */
   readonly ownDirectory: string;
   readonly cwd: string;
-  /** The words that make the writable paths of its artifact. */
+  /** The bubblewrap arguments for the artifact's writable paths. */
   readonly writable?: readonly string[];
   /** It keeps the machine's network. */
   readonly network?: boolean;
 }
 
 /**
- * Words before argv that give a program its copy under the state's own path, a network with nothing but itself, and
- * everything else to read only. It ends with the daemon that started it, and takes every process along.
+ * The argv prefix of the sandbox: the copy at the state's path, an isolated network, and everything else read-only. The
+ * sandbox and all its processes die with the daemon.
  */
 export const sandboxWords = (bubblewrap: string, view: SandboxView): readonly string[] =>
   [
@@ -40,10 +40,10 @@ export const sandboxWords = (bubblewrap: string, view: SandboxView): readonly st
     ['--chdir', view.cwd, '--'],
   ].flat();
 
-/** Answers `bwrap` where this machine lets it keep a rehearsal to its copy, told by trying, or what is in the way. */
+/** Returns the path of `bwrap` if a test sandbox works on this machine, or the reason why not. */
 export type FindSandbox = () => Promise<Outcome<string>>;
 
-/** What was seen to work is not tried again; what was in the way may be gone the next time. */
+/** Caches success only, because the operator may fix the cause of a failure. */
 export function createSandboxFinder(find: () => string | null): FindSandbox {
   let works: string | null = null;
   return async () => {
@@ -59,7 +59,7 @@ export function createSandboxFinder(find: () => string | null): FindSandbox {
 
 const INSTALL = { remedy: 'Install bubblewrap, for example with apt-get install bubblewrap.' };
 
-/** Starts a sandbox around a program that does nothing. Answers what was said where it failed. */
+/** Runs `true` in a sandbox. Returns the error output on failure. */
 async function trial(bubblewrap: string): Promise<string | null> {
   const nowhere = { copy: '/tmp', stateRoot: '/tmp', activationDirectory: '/tmp', ownDirectory: '/tmp', cwd: '/' };
   const [file = '', ...words] = sandboxWords(bubblewrap, nowhere);

@@ -21,7 +21,7 @@ import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { sandboxWords } from './sandbox.ts';
 
-/** What the rehearser may use beside its program: threads, and bytes of memory. */
+/** The extra threads and memory allowed for the rehearser itself. */
 const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 
 export interface Staging {
@@ -29,7 +29,7 @@ export interface Staging {
   readonly place: RehearsalPaths;
   readonly port: number | null;
   readonly secrets: readonly SecretValue[];
-  /** `bwrap`, or `null`: the program then sees its copy under the copy's own path, and the network. */
+  /** The path of `bwrap`. With `null`, the program sees the copy at its own path and has network access. */
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
   readonly prlimit: string | null;
@@ -40,15 +40,15 @@ export interface Staging {
 /** A rehearsal that is ready to be started as one launch of its own. */
 export interface StagedRehearsal {
   readonly launch: LaunchRequest;
-  /** Puts the rehearser, and the sandbox around both, in the program's place. */
+  /** Wraps the program's command in the rehearser and the sandbox. */
   readonly dress: (words: LaunchWords) => Promise<LaunchWords>;
   readonly seen: ProgramView;
-  /** What the rehearser is told, but for the program's words. */
+  /** The rehearser's instructions, except for the program's command. */
   readonly looking: Omit<RehearsalOrders, 'argv' | 'environment' | 'cwd'>;
 }
 
 /**
- * Makes an activation directory without keys or documents, for the program alone: nothing that it says counts. The
+ * Creates an activation directory without keys or signed documents, so that the program cannot report presence. The
  * secrets are the real ones.
  */
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
@@ -107,7 +107,7 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
   target,
   publicKey: '',
   keyId: '',
-  // A sandbox has no other address, and no client may reach a copy of the state.
+  // Loopback only: a sandbox has no other address, and no client may reach a copy of the state.
   endpoint: launch.endpoint === null || port === null ? null : { host: '127.0.0.1', port },
 });
 
@@ -146,7 +146,7 @@ async function dressed(
   return { argv: [program, ...args], environment, entry: null, cwd };
 }
 
-/** The program's limits hold for it and the rehearser together; open files for the program alone. */
+/** The program and the rehearser share the raised limits. The open-files limit is applied to the program separately. */
 const withRehearser = (limits: LaunchContract['limits']): LaunchContract['limits'] => ({
   ...limits,
   memoryBytes: limits.memoryBytes === null ? null : limits.memoryBytes + REHEARSER.memoryBytes,

@@ -44,16 +44,16 @@ import { endUnderManager, openManager, runUnderManager } from './under-manager.t
 import { activationOf, checkSealed } from './words.ts';
 
 const KILL_MS = 5_000;
-/** Last lines of the output in the account of a failure. */
+/** How many last lines of output a failure report includes. */
 const LAST_LINES = 20;
-/** So that the account fits the record of a refusal. */
+/** Keeps the report small enough for a refusal's record. */
 const LINE_CHARACTERS = 2_000;
 
 export interface ProgramDeps
   extends ProcessContext,
     Pick<ReleasePort, 'installed'>,
     Partial<Pick<SeparateUsers, 'reserveUsers'>> {
-  /** Private, on a disk: one directory for each run whose processes may live. */
+  /** A private directory on disk, with a subdirectory for each run whose processes may still exist. */
   readonly directory: string;
   readonly sandbox: FindSandbox;
   readonly hidden: () => readonly string[];
@@ -104,7 +104,7 @@ export class MigrationPrograms implements MigrationTasks {
     if (!release.ok) return release;
     const sandbox = manager ? ok(null) : await this.#deps.sandbox();
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
-    // Only the sandbox keeps it from a database server.
+    // Only the sandbox keeps a release command from reaching a database server.
     if (!sandbox.ok && transition?.releaseCommand === true) return sandbox;
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');

@@ -14,11 +14,11 @@ export interface MigrationSight {
   readonly release: string;
   /** The writable paths in the release. */
   readonly writable: View | null;
-  /** The machine's own interpreter, if one runs it. */
+  /** The host's interpreter, if the migration uses one. */
   readonly interpreter: string | null;
   /** Idunn's own directories, all states, and the files of secrets. */
   readonly hidden: readonly string[];
-  /** Paths on which servers listen. They are covered one by one, unless their directory is. */
+  /** The paths of listening sockets. Each is masked, unless its directory already is. */
   readonly sockets: readonly string[];
   readonly cwd: string;
 }
@@ -29,7 +29,7 @@ const TEMPORARY = ['/tmp', '/var/tmp'];
 /** Where servers keep their sockets. MySQL on Fedora and its relatives has it beside its data. */
 export const SOCKETS = ['/run', '/var/lib/mysql'];
 
-/** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
+/** The argv prefix of the sandbox: a read-only machine without network or server sockets. */
 export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
   const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
   const replaced = [...covered, '/dev', ...namesOf(view.state.root)];
@@ -54,13 +54,13 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
     ['--chdir', view.cwd, '--'],
   ].flat();
 
-  /** A link in a covered directory is gone, so the path that leads through it needs a mount of its own. */
+  /** A link inside a masked directory disappears, so a path through it needs its own mount. */
   function namesOf(path: string): readonly string[] {
     return [...new Set([realpathSync(path), ...(covered.some((over) => isBelow(path, over)) ? [path] : [])])];
   }
 }
 
-/** The real path of a socket. One that is gone, or that Idunn cannot reach, is out of the program's reach too. */
+/** The real path of a socket. One that is gone or that Idunn cannot reach needs no mask. */
 function socketAt(path: string): readonly string[] {
   try {
     return statSync(path).isSocket() ? [realpathSync(path)] : [];

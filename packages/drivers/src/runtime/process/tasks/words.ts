@@ -6,7 +6,10 @@ import { messageOf } from '../../../system/errors.ts';
 import type { LaunchInput, LaunchWords } from '../../activations/launch-words.ts';
 import type { FileDigests } from '../file-digests.ts';
 
-/** Fills slots only. The service's variables may name an endpoint, which a migration does not have. */
+/**
+ * A placeholder activation for filling slots. The service's variables may refer to an endpoint, which a migration
+ * lacks.
+ */
 export function activationOf({ plan: { target, launch }, release }: StateChange, id: string): Activation {
   const { endpoint } = launch;
   return {
@@ -20,7 +23,7 @@ export function activationOf({ plan: { target, launch }, release }: StateChange,
   };
 }
 
-/** I2: the file that is executed, and the one that an interpreter runs, are the sealed ones. */
+/** Checks that the executable and the interpreter's entry file are the sealed ones (I2). */
 export async function checkSealed(
   { launch }: LaunchInput,
   { argv: [executable], entry }: LaunchWords,

@@ -9,8 +9,8 @@ import { makeMountPoints } from './scratch.ts';
 import { prepareView, type ViewOptions, type ViewRequest } from './view.ts';
 
 /**
- * The writable paths of a launch as bind mounts alone, for a manager that makes the namespace itself. systemd makes no
- * links there. So a directory that is made anew lies on disk, with its links and mount points. Safe to repeat.
+ * The writable paths of a launch as bind mounts only, for a manager that creates the namespace. systemd cannot create
+ * links there, so a rebuilt directory is created on disk with its links and mount points. Safe to repeat.
  */
 export async function bindsFor(
   request: ViewRequest,

@@ -1,12 +1,12 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What stands at one path of an artifact in place of what was sealed there. */
+/** A writable path that replaces a sealed path of an artifact. */
 export interface Place {
   readonly path: string;
   /**
-   * A store is a symbolic link into the state root. So SQLite keeps its side files beside the real file, and whatever
-   * guards the state root (its owner, a copy in its place, a read-only mount) guards this path too (I1).
+   * A store is a symbolic link into the state root. So SQLite keeps its side files beside the real file, and every
+   * protection of the state root (owner, copy, read-only mount) also covers this path (I1).
    */
   readonly kind: 'directory' | 'link';
   readonly source: string;
@@ -20,7 +20,7 @@ export interface View {
   readonly places: readonly Place[];
 }
 
-/** One step towards a view. A later one covers an earlier one at the same destination. */
+/** One mount of a view. A later mount covers an earlier one at the same destination. */
 export type ViewMount =
   | { readonly kind: 'sealed' | Place['kind']; readonly source: string; readonly destination: string }
   | { readonly kind: 'empty'; readonly destination: string };
@@ -28,15 +28,15 @@ export type ViewMount =
 const OPTIONS = { sealed: '--ro-bind', directory: '--bind', link: '--symlink' } as const;
 
 /**
- * What shows the artifact read-only, with its places in it. Every sealed file keeps its real path and its inode, and
- * the release on disk is not touched (I2). `release`: where the process sees the release.
+ * The mounts that show the artifact read-only with its writable paths. Sealed files keep their path and inode, and the
+ * release on disk is unchanged (I2). `release` is where the process sees the release.
  */
 export function viewMounts(view: View, release: string = view.release): readonly ViewMount[] {
   const [source, destination] = [join(view.release, view.artifact), join(release, view.artifact)];
   return [{ kind: 'sealed', source, destination }, ...directoryMounts(source, destination, view.places)];
 }
 
-/** The same in bubblewrap's words. */
+/** The same mounts as bubblewrap arguments. */
 export function viewWords(view: View | null, release?: string): readonly string[] {
   const mounts = view === null ? [] : viewMounts(view, release);
   return [
@@ -48,8 +48,8 @@ export function viewWords(view: View | null, release?: string): readonly string[
 }
 
 /**
- * A directory that lacks a mount point, or is to hold a link, is made anew from mounts of its entries.
- * `from` is `null` for one that the release does not have. The paths of `places` are relative to it.
+ * A directory that lacks a mount point or must hold a link is rebuilt from mounts of its entries. `from` is `null` if
+ * the release lacks the directory. The paths of `places` are relative to it.
  */
 function directoryMounts(from: string | null, to: string, places: readonly Place[]): readonly ViewMount[] {
   const entries = from === null ? [] : readdirSync(from, { withFileTypes: true });

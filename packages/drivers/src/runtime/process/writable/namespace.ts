@@ -6,23 +6,22 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { messageOf } from '../../../system/errors.ts';
 import { whyUnable } from '../../../system/sandbox/unable.ts';
 
-/** From util-linux; it becomes the next program, and so keeps pid, group and descriptors. */
+/** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
 export const NSENTER = '/usr/bin/nsenter';
 
 /** How long bubblewrap may take to make its mounts, in milliseconds. */
 const MAKING_MS = 30_000;
 
-/** A mount namespace without a process, which lives by its descriptors until a program has entered it. */
+/** A mount namespace without processes. Open descriptors keep it alive until a program enters it. */
 export interface Namespace extends Disposable {
   readonly descriptors: readonly number[];
-  /** Words before argv, for a child that inherits the descriptors from this number on. */
+  /** The argv prefix for a child that inherits the descriptors starting at `first`. */
   words(first: number): readonly string[];
 }
 
 /**
- * Makes a namespace that is the machine as it is, with these further mounts. Bubblewrap would stay as the parent of a
- * program, and Idunn knows, signals and verifies a program by the pid that it spawned. So bubblewrap runs only `cat`,
- * for as long as it takes to open the namespace.
+ * Creates a mount namespace with these extra mounts. Bubblewrap cannot run the program itself, because it would stay as
+ * its parent and Idunn tracks the pid that it spawned. So bubblewrap runs only `cat`, until the namespace is opened.
  */
 export async function openNamespace(
   bubblewrap: string,

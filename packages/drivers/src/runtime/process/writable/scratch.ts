@@ -14,14 +14,11 @@ type Roots = WorkloadDriverOptions['roots'];
 
 const turns = new Turns();
 
-/** It stays the daemon's. A program reaches the directories in it only through their mounts. */
+/** The daemon owns this directory. A program reaches the directories in it only through mounts. */
 const scratchOf = ({ runtime, scratch = join(runtime, 'scratch') }: Roots, activation: string): string =>
   join(scratch, directoryName(activation));
 
-/**
- * Answers the directory that stands for the sealed one at `index` of the scratch paths. It is made once for all
- * processes of the activation, as a writable copy.
- */
+/** Returns the writable copy of the scratch path at `index`. It is created once for all processes of the activation. */
 export function makeScratch(
   roots: Roots,
   activation: string,
@@ -34,7 +31,7 @@ export function makeScratch(
   });
 }
 
-/** Answers a directory that holds these links, and a mount point for each other entry. */
+/** Creates a directory with these links, and a mount point for each other entry. */
 export function makeMountPoints(
   roots: Roots,
   activation: string,
@@ -52,7 +49,7 @@ export function makeMountPoints(
   });
 }
 
-/** Answers a directory that goes with the activation. `fill` is called only if it is not there yet. */
+/** Returns a directory that is deleted with the activation. `fill` is called only if it does not exist yet. */
 function makeOnce(
   roots: Roots,
   activation: string,
@@ -72,7 +69,7 @@ function makeOnce(
   });
 }
 
-/** Only once no process of the activation is left. */
+/** Call only after all processes of the activation have exited. */
 export async function removeScratch(roots: Roots, activation: string): Promise<void> {
   const own = scratchOf(roots, activation);
   if (existsSync(own)) await turns.take(own, () => removeTree(own));

@@ -17,11 +17,11 @@ export type ViewOptions = Pick<ProcessDriverOptions, 'roots' | 'artifactFile' | 
 
 export interface ViewRequest extends Pick<LaunchRequest, 'release' | 'launch' | 'state'> {
   readonly activation: { readonly activation: string };
-  /** What a sandbox shows in place of the state root. */
+  /** A copy that a sandbox mounts over the state root. */
   readonly copy?: string | undefined;
 }
 
-/** Makes what the writable paths of a launch lead to; `null` if it has none. Safe to repeat. */
+/** Creates the directories behind a launch's writable paths; `null` if it has none. Safe to repeat. */
 export async function prepareView(
   { release, launch: { writable }, state, activation: { activation }, copy }: ViewRequest,
   runs: RunsAs | null,
@@ -64,13 +64,13 @@ export async function namespaceFor(
   if (view.value === null) return ok(null);
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
   if (bubblewrap === null) return unavailable('Bubblewrap is not installed.');
-  // Through /proc an absolute link on the way would lead out of the namespace again.
+  // Use the real path: under /proc/PID/root, an absolute link would lead out of the namespace.
   const { release } = view.value;
   const cwd = join(release, relative(options.artifactFile(request.release, '', ''), request.command.cwd));
   return openNamespace(bubblewrap, viewWords(view.value), cwd);
 }
 
-/** The first part of a directory's path that the release holds as something else. */
+/** The first component of a directory's path that is a file or link in the release, or `null`. */
 function blockingOn(top: string, directory: string): string | null {
   if (directory === '.') return null;
   const above = blockingOn(top, dirname(directory));
@@ -78,7 +78,7 @@ function blockingOn(top: string, directory: string): string | null {
   return lstatSync(join(top, directory), { throwIfNoEntry: false })?.isDirectory() === false ? directory : null;
 }
 
-/** A program can create a file through a link, but no directory. So the directory is made here. */
+/** Creates the store's directory, because a program can create a file through a dangling link but not a directory. */
 function storePath(state: StateContract | null, id: string, copy: string | undefined): Outcome<string> {
   const store = state?.stores.find((one) => one.id === id);
   if (state === null || store === undefined) throw new TypeError(`the plan mounts a store ${id} that it does not have`);
