@@ -32,7 +32,7 @@ import { pino } from 'pino';
 import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
-import { archiverSite } from './maintenance/unpack.ts';
+import { archiverContext } from './maintenance/unpack.ts';
 import { listRecords } from './records.ts';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from './testing/golden.ts';
 import { admittedDossier } from './verify/dossier.ts';
@@ -151,7 +151,7 @@ for (const release of GOLDEN_RELEASES) {
     const [file, to] = [goldenFile(release, 'service-backup.tar.gz'), join(site.directory, 'state')];
     const names = { stateId: 'notes', schema: 'notes/1', accepts: ['notes/1'], root: '/srv/notes' };
     const state = { ...names, stores: NOTES_STORES, lease: 'file', fence: 'tree-empty' } as const;
-    const manifest = given(await runArchiver({ kind: 'unpack', file, to, state }, archiverSite(site)));
+    const manifest = given(await runArchiver({ kind: 'unpack', file, to, state }, archiverContext(site)));
     assert.deepEqual(manifest, JSON.parse(readFileSync(join(goldenDirectory(t, file), 'backup.json'), 'utf8')));
     const { target, kind, reason, revision, epoch, stores } = manifest;
     assert.deepEqual(

@@ -12,7 +12,7 @@ import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../maintenance/content.ts';
 import { copyStores, type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
-import { answerOf, archiverSite, unpackFleet } from '../maintenance/unpack.ts';
+import { answerOf, archiverContext, unpackFleet } from '../maintenance/unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */
 const ATTEMPTS = 3;
@@ -60,7 +60,7 @@ export async function backUpFleet(
   await using beside = await scratchIn(dirname(file) === state ? scratch.path : dirname(file));
   const draft = join(beside.path, 'backup.tar.gz');
   await (await open(draft, 'wx', 0o600)).close();
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, archiverSite(context));
+  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, archiverContext(context));
   if (!packed.ok) return packed;
   const unpacked = await unpackFleet(context, draft, join(scratch.path, 'check'));
   if (!unpacked.ok) return unpacked;

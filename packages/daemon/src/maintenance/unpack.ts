@@ -7,7 +7,10 @@ import { RECORDS } from '../context.ts';
 import { FLEET_STATE } from './content.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
-export const archiverSite = ({ timers, signal = new AbortController().signal }: MaintenanceContext): CopyContext => ({
+export const archiverContext = ({
+  timers,
+  signal = new AbortController().signal,
+}: MaintenanceContext): CopyContext => ({
   activation: 'maintenance',
   timers,
   signal,
@@ -38,7 +41,7 @@ export async function unpackFleet(
     const reason = `${file} cannot be read: it ${status === undefined ? 'does not exist' : 'is not a regular file'}.`;
     return refused(refusal('backup-unreadable', reason, { remedy: WANTED }));
   }
-  const unpacked = await runArchiver({ kind: 'unpack', file, to, state: FLEET_STATE }, archiverSite(context));
+  const unpacked = await runArchiver({ kind: 'unpack', file, to, state: FLEET_STATE }, archiverContext(context));
   if (!unpacked.ok) {
     const { code } = unpacked.refusal;
     if (code === 'backup-no-space') return unpacked;

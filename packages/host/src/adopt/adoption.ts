@@ -42,7 +42,7 @@ export const createAdoption = (
 
   /** Does each step of the move on a copy of the live stores, and times it. `helperMs`: the start of one helper. */
   rehearse({ id, stores, facts, state, start }: MoveRehearsal, signal: AbortSignal) {
-    const context = () => backup.scratch.siteOf(id, signal);
+    const context = () => backup.scratch.contextOf(id, signal);
     const begunMs = clock.monotonicMs();
     type Measured = Record<'bytes' | 'dataMs' | 'helperMs', number> & { startMs: number | null };
     return withOriginals<Measured>(backup.scratch, { id, stores, isLive: true }, signal, async (root) => {
@@ -74,12 +74,12 @@ export const createAdoption = (
     const file = join(await prepareBackupDirectory(directories, location), fileNameOf(facts));
     const draft = join(dirname(file), `.${id}.partial`);
     const packed = await withOriginals(backup.scratch, { id, stores, isLive: false, draft }, signal, (root) =>
-      packOriginals(root, { draft, file, facts }, backup.scratch.siteOf(id, signal)),
+      packOriginals(root, { draft, file, facts }, backup.scratch.contextOf(id, signal)),
     );
     return packed.ok ? ok({ file }) : packed;
   },
 
   /** Replaces the originals by the state's stores. Answers where the replaced ones are kept. */
   giveBack: (request: Parameters<typeof returnStores>[0], signal: AbortSignal) =>
-    backup.inTurn(request.root, () => returnStores(request, backup.scratch.siteOf(request.id, signal))),
+    backup.inTurn(request.root, () => returnStores(request, backup.scratch.contextOf(request.id, signal))),
 });

@@ -22,7 +22,9 @@ import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } fr
 
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
-  extends Required<Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'transfers' | 'backups'>> {
+  extends Required<
+    Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'transfers' | 'backups'>
+  > {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
   readonly channel: CarriedChannel;

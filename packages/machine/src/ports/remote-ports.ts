@@ -22,8 +22,8 @@ import type { SealSecret } from './secret-calls.ts';
 import { remoteBackups } from './state-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
-import { remoteTransfers } from './transfer-calls.ts';
 import { remoteTraffic } from './traffic-calls.ts';
+import { remoteTransfers } from './transfer-calls.ts';
 
 export interface RemoteOptions {
   readonly machine: string;

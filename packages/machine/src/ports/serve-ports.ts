@@ -13,8 +13,8 @@ import { createReporter } from './reporter.ts';
 import type { CallSubject } from './row.ts';
 import { serveBackups } from './state-calls.ts';
 import { serveStreams } from './streams.ts';
-import { serveTransfers } from './transfer-calls.ts';
 import { serveAccessLog } from './traffic-calls.ts';
+import { serveTransfers } from './transfer-calls.ts';
 import { readStrictly } from './words.ts';
 
 export interface ServeOptions {

@@ -47,7 +47,7 @@ export async function withOriginals<T>(
     await mkdir(root, { mode: 0o700 });
     for (const store of stores) {
       const copy = join(place, `store-${store.id}`, 'copy');
-      await copyOriginal(store, isLive, copy, scratch.siteOf(id, signal));
+      await copyOriginal(store, isLive, copy, scratch.contextOf(id, signal));
       await mkdir(dirname(join(root, store.path)), { recursive: true, mode: 0o700 });
       await rename(join(copy, basename(store.original)), join(root, store.path));
     }

@@ -48,7 +48,7 @@ export async function assembleBackup(
     }
     const facts = await request.facts();
     if (!facts.ok) return facts;
-    const context = scratch.siteOf(id, signal);
+    const context = scratch.contextOf(id, signal);
     const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);
     if (!packed.ok) return packed;
     await rename(draft, file);

@@ -17,7 +17,7 @@ import { test } from 'node:test';
 import { LOSSES, OMISSIONS } from '../copy/findings.ts';
 import { asProgram, cipherText, PECULIAR } from '../copy/testing/databases.ts';
 import { readManifest } from './read-archive.ts';
-import { backupSite } from './testing/site.ts';
+import { backupContext } from './testing/site.ts';
 import { describe } from './testing/trees.ts';
 
 function write(top: string, files: Readonly<Record<string, string | Uint8Array>>): void {
@@ -28,7 +28,7 @@ function write(top: string, files: Readonly<Record<string, string | Uint8Array>>
 }
 
 test('what a backup does not keep is named in its manifest, and many of one kind hide no other', async (t) => {
-  const { uploads, root, take, restore } = backupSite(t);
+  const { uploads, root, take, restore } = backupContext(t);
   write(uploads, { first: 'text', tool: 'text' });
   chmodSync(join(uploads, 'tool'), 0o4755);
   for (let count = 10; count < 40; count++) linkSync(join(uploads, 'first'), join(uploads, `link-${count}`));
@@ -53,7 +53,7 @@ test('what a backup does not keep is named in its manifest, and many of one kind
 });
 
 test('the files of a database server are unverified if it may have run', async (t) => {
-  const { uploads, take, check } = backupSite(t);
+  const { uploads, take, check } = backupContext(t);
   write(uploads, { 'stopped/PG_VERSION': '17', 'stopped/mongod.lock': '', 'stopped/CURRENT': 'text' });
   assert.equal((await take()).manifest.unverified, undefined);
   write(uploads, { 'a/PG_VERSION': '17', 'a/postmaster.pid': '1', 'b/ibtmp1': '', 'c/mongod.lock': '1' });
@@ -66,7 +66,7 @@ test('the files of a database server are unverified if it may have run', async (
 });
 
 test('a database that only its program can check is backed up and restored, with a warning', async (t) => {
-  const { root, uploads, take, verify, restore } = backupSite(t);
+  const { root, uploads, take, verify, restore } = backupContext(t);
   const log = Buffer.concat([Buffer.from('377f0682', 'hex'), cipherText(4_148, 1)]);
   write(root, { 'app.db': cipherText(8_192), 'app.db-wal': log });
   asProgram(join(uploads, 'people.db'), PECULIAR['an index on its own lower()'] ?? '');
@@ -83,7 +83,7 @@ test('a database that only its program can check is backed up and restored, with
 });
 
 test('a file that is only named like one of SQLite’s comes back, and a spent journal does no harm', async (t) => {
-  const { uploads, take, restore } = backupSite(t);
+  const { uploads, take, restore } = backupContext(t);
   for (const name of ['x.db', 'y.db']) asProgram(join(uploads, name), 'CREATE TABLE a (b)');
   asProgram(join(uploads, 'z.db'), 'PRAGMA journal_mode = PERSIST; CREATE TABLE a (b); INSERT INTO a VALUES (1)');
   const data = Buffer.concat([Buffer.alloc(16), cipherText(32_752)]);
@@ -101,7 +101,7 @@ const mounts = {
 };
 
 test('I7: a restore that the state’s disk has no room for is refused, and a backup warns', mounts, async (t) => {
-  const { root, uploads, take, check, verify, restore } = backupSite(t, (point) => {
+  const { root, uploads, take, check, verify, restore } = backupContext(t, (point) => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=8M,nr_inodes=100', 'tmpfs', point]);
     return () => void execFileSync('umount', ['--lazy', point]);
   });
@@ -124,7 +124,7 @@ test('I7: a restore that the state’s disk has no room for is refused, and a ba
 });
 
 test('I7: a restore is refused if the service is to start again and lacks a secret', async (t) => {
-  const { top, verify } = backupSite(t);
+  const { top, verify } = backupContext(t);
   assert.match(JSON.stringify(await verify(join(top, 'none'), true)), /secret-missing/);
   assert.match(JSON.stringify(await verify(join(top, 'none'))), /backup-unreadable/);
 });

@@ -160,7 +160,7 @@ export class Restorer {
     const { scratch } = this.#deps;
     const row = { epoch, stateSchema };
     const orders = { kind: 'rows', copy: unpackedIn(scratch, id), state: stateOf(plan), row } as const;
-    return runArchiver(orders, scratch.siteOf(id, signal));
+    return runArchiver(orders, scratch.contextOf(id, signal));
   }
 }
 

@@ -25,7 +25,7 @@ export class Scratch {
     return join(this.#root, id);
   }
 
-  siteOf(id: string, signal: AbortSignal): CopyContext {
+  contextOf(id: string, signal: AbortSignal): CopyContext {
     return { activation: id, timers: this.#timers, signal, limitMs: LIMIT_MS };
   }
 

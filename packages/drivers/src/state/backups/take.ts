@@ -63,7 +63,7 @@ export async function takeBackup(
     if (request.mayBeEmpty !== true && !state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
-    const context = scratch.siteOf(id, signal);
+    const context = scratch.contextOf(id, signal);
     const facts = await copyWithFacts(lease, request, copy, context);
     if (!facts.ok) return facts;
     const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);

@@ -26,7 +26,7 @@ export async function verifyBackup(
   if (!bytes.ok) return bytes;
   await scratch.begin(id);
   const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state } as const;
-  const unpacked = await runArchiver(orders, scratch.siteOf(id, signal));
+  const unpacked = await runArchiver(orders, scratch.contextOf(id, signal));
   if (unpacked.ok) return ok({ file, bytes: bytes.value, manifest: unpacked.value });
   await scratch.end(id);
   return unpacked;

@@ -92,7 +92,7 @@ export class Migrations implements MigrationPort {
     const user = await programs.userOf(plan);
     if (!user.ok) return user;
     const runs = user.value;
-    const context = backup.scratch.siteOf(id, signal);
+    const context = backup.scratch.contextOf(id, signal);
     const beganMs = clock.monotonicMs();
     const run = { id, change: grant, log: this.#logOf(grant) };
     const steps = await programs.prepare(run);

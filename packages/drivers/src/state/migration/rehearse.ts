@@ -85,7 +85,7 @@ async function onCopy(
   const { id, change, copy, wasSound } = run;
   const { plan, from: stateSchema } = change;
   const state = { ...stateOf(plan), root: copy };
-  const context = scratch.siteOf(id, signal);
+  const context = scratch.contextOf(id, signal);
   const failed = async (because: string): Promise<Outcome<never>> => {
     const { target, transition } = plan;
     const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};

@@ -79,7 +79,7 @@ export async function setAside(
   const copy = join(await scratch.begin(id), 'state');
   try {
     const orders = { kind: 'rows', copy, state, row: { epoch, stateSchema } } as const;
-    const written = await runArchiver(orders, scratch.siteOf(id, signal));
+    const written = await runArchiver(orders, scratch.contextOf(id, signal));
     if (!written.ok) return written.refusal.reason;
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
     await removeTree(join(state.root, INCOMING));

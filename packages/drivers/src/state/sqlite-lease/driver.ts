@@ -31,7 +31,7 @@ interface Deps {
   readonly worker: URL;
   readonly timers: Timers;
 }
-const MEANS: Deps = {
+const DEFAULT_DEPS: Deps = {
   worker: new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url),
   timers: systemTimers,
 };
@@ -40,7 +40,8 @@ const MEANS: Deps = {
  * Creates the driver. Each disk has its own thread, so a hung disk delays neither the main loop nor states on other
  * disks. A read on such a disk returns unknown after a timeout, and later reads do so at once until the disk responds.
  */
-export const createSqliteLease = (deps: Partial<Deps> = {}): SqliteLease => new ThreadedLease({ ...MEANS, ...deps });
+export const createSqliteLease = (deps: Partial<Deps> = {}): SqliteLease =>
+  new ThreadedLease({ ...DEFAULT_DEPS, ...deps });
 
 class ThreadedLease implements SqliteLease {
   readonly #deps: Deps;

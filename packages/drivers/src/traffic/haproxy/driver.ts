@@ -6,14 +6,14 @@ import type { RouteRecord, Snapshot } from '@idunn/router';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
   type ProxyRoutes,
-  readBook,
+  readRoutes,
   recordOf,
   routeStateOf,
   servedIn,
   withoutRoute,
   withPublished,
   withStaged,
-  writeBook,
+  writeRoutes,
 } from '../proxies/records.ts';
 import { admitContract, isOff } from './admit.ts';
 import { certificatesOf } from './certificates.ts';
@@ -60,21 +60,21 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   const turns = new Turns();
   /** By route and incarnation: the timer that cuts the remaining connections at the end of a drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
-  let kept = readBook(file);
+  let kept = readRoutes(file);
   let mendAtMs = 0;
   let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
 
   /** Serializes operations, so that none sees our own reload or a half-finished switch. */
-  const inTurn = <T>(act: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+  const inTurn = <T>(act: (table: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
-      if (!kept.ok) kept = readBook(file);
+      if (!kept.ok) kept = readRoutes(file);
       return kept.ok ? act(kept.value) : kept;
     });
   const records = (): readonly RouteRecord[] => (kept.ok ? kept.value.routes : []);
 
-  async function keep(book: ProxyRoutes): Promise<Outcome<'written'>> {
-    const written = await writeBook(file, book);
-    kept = written.ok ? ok(book) : readBook(file);
+  async function keep(table: ProxyRoutes): Promise<Outcome<'written'>> {
+    const written = await writeRoutes(file, table);
+    kept = written.ok ? ok(table) : readRoutes(file);
     return written;
   }
 
@@ -84,17 +84,17 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   /** Whether the worker runs the configuration rendered from the recorded routes, ignoring the servers. */
-  async function isLoaded(worker: number, book: ProxyRoutes): Promise<Outcome<boolean>> {
+  async function isLoaded(worker: number, table: ProxyRoutes): Promise<Outcome<boolean>> {
     const shape = await master.variables(worker, `proc.${stemOf(context)}_shape`);
-    const served = servedIn(book);
+    const served = servedIn(table);
     return shape.ok ? ok(shape.value[0] === (served.length === 0 ? undefined : render(context, served).shape)) : shape;
   }
 
-  async function reload(before: Processes, book: ProxyRoutes): Promise<Outcome<'reloaded'>> {
+  async function reload(before: Processes, table: ProxyRoutes): Promise<Outcome<'reloaded'>> {
     await master.tell(before.current, `set var proc.${stemOf(context)}_closing date(${20 * CLOSING_MS},ms)`);
     await pause(timers, CLOSING_MS);
     const after = await master.reload(before);
-    const loaded = after.ok ? await isLoaded(after.value.current, book) : after;
+    const loaded = after.ok ? await isLoaded(after.value.current, table) : after;
     if (!loaded.ok) return loaded;
     options.log(`HAProxy was reloaded for ${fileOf(context, 'cfg')}`);
     return loaded.value
@@ -103,7 +103,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   /** A change that needs a reload waits for the switches of other routes to finish. */
-  async function whenCalm<T>(change: (book: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  async function whenCalm<T>(change: (table: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     for (let waitedMs = 0; ; waitedMs += CALM.everyMs) {
       const changed = await inTurn(change);
       if (changed.ok || changed.refusal.code !== 'haproxy-busy' || waitedMs >= CALM.withinMs) return changed;
@@ -115,12 +115,12 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
    * HAProxy's processes, and whether the recorded routes need a reload. An edited file always needs one, because it may
    * have been loaded.
    */
-  async function survey(book: ProxyRoutes, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
+  async function survey(table: ProxyRoutes, route: string): Promise<Outcome<Processes & { readonly isDue: boolean }>> {
     const processes = await master.processes();
     if (!processes.ok) return processes;
-    const loaded = await isLoaded(processes.value.current, book);
+    const loaded = await isLoaded(processes.value.current, table);
     if (!loaded.ok) return loaded;
-    const isDue = !loaded.value || fileStanding(context) !== (servedIn(book).length === 0 ? 'missing' : 'own');
+    const isDue = !loaded.value || fileStanding(context) !== (servedIn(table).length === 0 ? 'missing' : 'own');
     const held = isDue ? switches.heldBeside(route) : undefined;
     if (held !== undefined) return refused(refusal('haproxy-busy', `Route ${held} is in the middle of a switch.`));
     return ok({ ...processes.value, isDue });
@@ -133,19 +133,19 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   async function publish(before: ProxyRoutes, staged: Staged): Promise<Outcome<'published'>> {
     const change = withPublished(before, staged);
     if (!change.ok) return change;
-    const { book, snapshot } = change.value;
+    const { table, snapshot } = change.value;
     const route = snapshot.contract.name;
-    const running = await survey(book, route);
+    const running = await survey(table, route);
     // If HAProxy is down, still write the files, so that it starts with the new member.
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
-    const written = await write(book);
+    const written = await write(table);
     if (!written.ok) return written;
     if (!running.ok) return (await isEmptyAndOff(snapshot, running)) ? ok('published') : running;
     const { current, isDue } = running.value;
     // Flip even if a reload follows, because the requests that this worker holds stay with it.
     const flipped = await switches.flip(current, snapshot);
     if (!flipped.ok) return flipped;
-    const reloaded = isDue ? await reload(running.value, book) : null;
+    const reloaded = isDue ? await reload(running.value, table) : null;
     if (reloaded?.ok !== false) return ok('published');
     // Roll back, so that a file that HAProxy refused cannot break its next start.
     await write(before);
@@ -153,27 +153,27 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return reloaded;
   }
 
-  async function write(book: ProxyRoutes): Promise<Outcome<'written'>> {
-    const written = await keep(book);
-    return written.ok ? writeFiles(context, book) : written;
+  async function write(table: ProxyRoutes): Promise<Outcome<'written'>> {
+    const written = await keep(table);
+    return written.ok ? writeFiles(context, table) : written;
   }
 
   /** Deletes the record last, because it tells the next daemon that the route belongs to HAProxy. */
   async function remove(before: ProxyRoutes, route: string): Promise<Outcome<'removed'>> {
     const record = recordOf(before, route);
     if (record === undefined) return ok('removed');
-    const book = withoutRoute(before, route);
-    const running = await survey(book, route);
+    const table = withoutRoute(before, route);
+    const running = await survey(table, route);
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
-    const written = await writeFiles(context, book);
+    const written = await writeFiles(context, table);
     if (!written.ok) return written;
-    const reloaded = running.ok && running.value.isDue ? await reload(running.value, book) : written;
-    const forgotten = reloaded.ok ? await keep(book) : reloaded;
+    const reloaded = running.ok && running.value.isDue ? await reload(running.value, table) : written;
+    const forgotten = reloaded.ok ? await keep(table) : reloaded;
     return forgotten.ok ? ok('removed') : forgotten;
   }
 
   async function withServed<T>(route: string, look: (served: Snapshot) => Promise<Evidence<T>>): Promise<Evidence<T>> {
-    if (!kept.ok) kept = readBook(file);
+    if (!kept.ok) kept = readRoutes(file);
     if (!kept.ok) return unknown(kept.refusal.reason);
     const record = recordOf(kept.value, route);
     return record === undefined || record.served === null ? absent : look(record.served);
@@ -185,7 +185,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         const state = await readRoute(context, master, served);
         if (await isEmptyAndOff(served, state)) return seen(routeStateOf(served, []));
         const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
-        if (lags || (state.ok && fileStanding(context) === 'missing')) void inTurn((book) => mend(book, route));
+        if (lags || (state.ok && fileStanding(context) === 'missing')) void inTurn((table) => mend(table, route));
         return evidence(state);
       }),
     );
@@ -194,11 +194,11 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
    * Republishes the recorded route, after a crash or a deleted file. Does nothing if the file was edited or a switch is
    * in progress (I9).
    */
-  async function mend(book: ProxyRoutes, route: string): Promise<Outcome<string>> {
-    const served = recordOf(book, route)?.served ?? null;
+  async function mend(table: ProxyRoutes, route: string): Promise<Outcome<string>> {
+    const served = recordOf(table, route)?.served ?? null;
     const isLeft = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
     if (served === null || isLeft || options.clock.monotonicMs() < mendAtMs) return ok('not now');
-    const published = await publish(book, served);
+    const published = await publish(table, served);
     if (published.ok) return published;
     mendAtMs = options.clock.monotonicMs() + MEND_AGAIN_MS;
     options.log(`Route ${route} is not restored yet. ${published.refusal.reason}`);
@@ -215,15 +215,15 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     });
 
   async function renew(): Promise<void> {
-    const renewed = await inTurn(async (book): Promise<Outcome<string>> => {
-      const secure = servedIn(book).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
+    const renewed = await inTurn(async (table): Promise<Outcome<string>> => {
+      const secure = servedIn(table).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
       if (secure.length === 0 || switches.heldBeside(null) !== undefined) return ok('not now');
       const processes = await master.processes();
       if (!processes.ok || fileStanding(context) !== 'own') return ok('not now');
       const loaded = await certificatesOf(context, master, processes.value.current, secure);
       // One unusable pair would fail the whole reload.
       if (!loaded.ok || loaded.value.some(({ state }) => state.problem !== null)) return ok('not now');
-      return loaded.value.some(({ isRenewed }) => isRenewed) ? reload(processes.value, book) : ok('the same');
+      return loaded.value.some(({ isRenewed }) => isRenewed) ? reload(processes.value, table) : ok('the same');
     });
     if (!renewed.ok) options.log(`A renewed certificate is not served yet. ${renewed.refusal.reason}`);
   }
@@ -244,7 +244,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       inTurn(async (before) => {
         const change = withStaged(before, { target, contract, members });
         if (!change.ok) return change;
-        const { book, snapshot } = change.value;
+        const { table, snapshot } = change.value;
         const staged = { stage: snapshot.stage, generation: snapshot.generation };
         const { served = null, staged: earlier = null } = recordOf(before, contract.name) ?? {};
         // An edited file blocks only a new build. A service can always be restarted or taken down (I9).
@@ -259,18 +259,18 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         if (earlier?.stage === snapshot.stage) return ok(staged);
         if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
           const admitted = await admitContract(contract, servedIn(before));
-          const coming = admitted.ok ? withPublished(book, staged) : admitted;
-          const valid = coming.ok ? await validate(context, coming.value.book) : coming;
+          const coming = admitted.ok ? withPublished(table, staged) : admitted;
+          const valid = coming.ok ? await validate(context, coming.value.table) : coming;
           if (!valid.ok) return valid;
         }
-        const written = await keep(book);
+        const written = await keep(table);
         return written.ok ? ok(staged) : written;
       }),
-    publish: (staged) => whenCalm((book) => publish(book, staged)),
-    remove: (route) => whenCalm((book) => remove(book, route)),
+    publish: (staged) => whenCalm((table) => publish(table, staged)),
+    remove: (route) => whenCalm((table) => remove(table, route)),
     async hold(route, termMs, { waitMs = 0 } = {}) {
-      const held = await inTurn(async (book) => {
-        if ((recordOf(book, route)?.served ?? null) !== null)
+      const held = await inTurn(async (table) => {
+        if ((recordOf(table, route)?.served ?? null) !== null)
           return inWorker((worker) => switches.hold(worker, route, termMs, waitMs));
         return refused(refusal('route-unknown', `HAProxy serves no route ${route}.`));
       });

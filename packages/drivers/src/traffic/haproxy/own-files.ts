@@ -26,11 +26,11 @@ export function fileStanding(context: HaproxyContext): 'own' | 'edited' | 'missi
  * Writes the files for the recorded routes. Files that the configuration refers to are created before it, and deleted
  * after it.
  */
-export function writeFiles(context: HaproxyContext, book: ProxyRoutes): Promise<Outcome<'written'>> {
+export function writeFiles(context: HaproxyContext, table: ProxyRoutes): Promise<Outcome<'written'>> {
   return writing(context, async () => {
-    const served = servedIn(book);
+    const served = servedIn(table);
     const file = fileOf(context, 'cfg');
-    const named = book.routes.flatMap((record) => [record.served ?? [], record.staged ?? []].flat());
+    const named = table.routes.flatMap((record) => [record.served ?? [], record.staged ?? []].flat());
     const links = await writeNamed(context, named);
     if (fileStanding(context) === 'edited') await rename(file, fileOf(context, 'edited'));
     if (served.length > 0) await writeDurably(file, withHeading(render(context, served).text), 0o644);
@@ -45,8 +45,8 @@ export function writeFiles(context: HaproxyContext, book: ProxyRoutes): Promise<
 }
 
 /** Validates the routes' configuration with HAProxy itself. HAProxy reads only `*.cfg`, so it never loads the draft. */
-export async function validate(context: HaproxyContext, book: ProxyRoutes): Promise<Outcome<'written'>> {
-  const served = servedIn(book);
+export async function validate(context: HaproxyContext, table: ProxyRoutes): Promise<Outcome<'written'>> {
+  const served = servedIn(table);
   const draft = fileOf(context, 'draft');
   const written = await writing(context, async () => {
     await writeNamed(context, served);

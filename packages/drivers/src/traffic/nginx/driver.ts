@@ -9,14 +9,14 @@ import { NGINX_HTTP, nginxCapabilities } from '../proxies/capabilities.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {
   type ProxyRoutes,
-  readBook,
+  readRoutes,
   recordOf,
   routeStateOf,
   servedIn,
   withoutRoute,
   withPublished,
   withStaged,
-  writeBook,
+  writeRoutes,
 } from '../proxies/records.ts';
 import { connectionsTo, isStopped, servedCertificates } from './ask.ts';
 import { Fragments } from './fragments.ts';
@@ -43,28 +43,29 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   const [fragments, holds, turns] = [new Fragments(places, timers), new Holds(places, options), new Turns()];
   const left = new Map<string, { incarnation: string; backend: ListenAddress }[]>();
   const certificates = new Map<string, { stage: string; atMs: number; states: readonly CertificateState[] }>();
-  let book = readBook(bookFile);
+  let table = readRoutes(bookFile);
   let mendAtMs = 0;
   let publishing: Promise<unknown> = Promise.resolve();
 
-  const servedOf = (route: string): Snapshot | null => (book.ok ? (recordOf(book.value, route)?.served ?? null) : null);
+  const servedOf = (route: string): Snapshot | null =>
+    table.ok ? (recordOf(table.value, route)?.served ?? null) : null;
   const rendered = (of: ProxyRoutes): Rendered =>
     of.routes.length === 0 ? NO_FRAGMENTS : render(places, servedIn(of), token);
 
   /** All routes share the fragments, so their changes are serialized. */
   const change = <T>(act: (now: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
-      if (!book.ok) book = readBook(bookFile);
-      if (!book.ok) return book;
-      return act(book.value).catch((error: unknown) => {
+      if (!table.ok) table = readRoutes(bookFile);
+      if (!table.ok) return table;
+      return act(table.value).catch((error: unknown) => {
         if (error instanceof TypeError) throw error;
         return refused(refusal('nginx-files-unusable', `${messageOf(error)}.`));
       });
     });
 
   async function keep(next: ProxyRoutes): Promise<Outcome<'written'>> {
-    const written = await writeBook(bookFile, next);
-    if (written.ok) book = ok(next);
+    const written = await writeRoutes(bookFile, next);
+    if (written.ok) table = ok(next);
     return written;
   }
 
@@ -111,7 +112,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   }
 
   async function read(route: string): Promise<Evidence<RouteState>> {
-    if (!book.ok) return unknown(book.refusal.reason);
+    if (!table.ok) return unknown(table.refusal.reason);
     const served = servedOf(route);
     if (served === null) return absent;
     const state = await readRoute(places, served);
@@ -129,7 +130,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   async function publish(now: ProxyRoutes, staged: Staged): Promise<Outcome<'published'>> {
     const published = withPublished(now, staged);
     if (!published.ok) return published;
-    const { book: next, snapshot } = published.value;
+    const { table: next, snapshot } = published.value;
     const route = snapshot.contract.name;
     const [before, after] = [servedOf(route), rendered(next)];
     const adopted = fragments.areInPlace(after)
@@ -149,23 +150,23 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return ok('published');
   }
 
-  if (book.ok && book.value.routes.length > 0) mendSoon();
+  if (table.ok && table.value.routes.length > 0) mendSoon();
   // The startup repair was not caused by a lag, so it must not delay the next repair.
   mendAtMs = 0;
   return {
     capabilities: NGINX_HTTP,
     capabilitiesOf: nginxCapabilities,
-    routes: () => Promise.resolve(book.ok ? book.value.routes.map(({ route }) => route) : []),
+    routes: () => Promise.resolve(table.ok ? table.value.routes.map(({ route }) => route) : []),
     read,
     stage: (target, contract, members) =>
       change(async (now) => {
         const staged = withStaged(now, { target, contract, members });
         if (!staged.ok) return staged;
-        const { book: next, snapshot } = staged.value;
+        const { table: next, snapshot } = staged.value;
         const edited = bringsNewBuild(now, snapshot) ? fragments.edited() : null;
         if (edited !== null) return refused(edited);
         const published = withPublished(next, snapshot);
-        const valid = published.ok ? await fragments.validate(rendered(published.value.book)) : published;
+        const valid = published.ok ? await fragments.validate(rendered(published.value.table)) : published;
         if (!valid.ok) return valid;
         // Record the route before writing the first fragment, so that no fragment is left without an owner.
         const kept = await keep(next);

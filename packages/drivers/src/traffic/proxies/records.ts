@@ -24,8 +24,8 @@ export interface ProxyRoutes {
   readonly routes: readonly RouteRecord[];
 }
 
-export interface BookChange {
-  readonly book: ProxyRoutes;
+export interface RoutesChange {
+  readonly table: ProxyRoutes;
   readonly snapshot: Snapshot;
 }
 
@@ -39,7 +39,7 @@ const stored = z.object({
 });
 
 /** A missing file means that there are no routes. An unreadable file is an error (I10). */
-export function readBook(file: string): Outcome<ProxyRoutes> {
+export function readRoutes(file: string): Outcome<ProxyRoutes> {
   try {
     const text = readOwnIfThere(file);
     if (text === null) return ok({ floor: 0, routes: [] });
@@ -51,10 +51,10 @@ export function readBook(file: string): Outcome<ProxyRoutes> {
 }
 
 /** Writes atomically and durably. Not safe for concurrent writers. */
-export async function writeBook(file: string, book: ProxyRoutes): Promise<Outcome<'written'>> {
+export async function writeRoutes(file: string, table: ProxyRoutes): Promise<Outcome<'written'>> {
   try {
     await makeDirectory(dirname(file));
-    await writeDurably(file, JSON.stringify({ schema: SCHEMA, ...book }), 0o600);
+    await writeDurably(file, JSON.stringify({ schema: SCHEMA, ...table }), 0o600);
     return ok('written');
   } catch (error) {
     return unusable(file, messageOf(error));
@@ -64,35 +64,40 @@ export async function writeBook(file: string, book: ProxyRoutes): Promise<Outcom
 const unusable = (file: string, because: string): Outcome<never> =>
   refused(refusal('proxy-records-unusable', `${file}: ${because}.`));
 
-export const recordOf = (book: ProxyRoutes, route: string): RouteRecord | undefined =>
-  book.routes.find((record) => record.route === route);
+export const recordOf = (table: ProxyRoutes, route: string): RouteRecord | undefined =>
+  table.routes.find((record) => record.route === route);
 
 export const servedIn = ({ routes }: ProxyRoutes): readonly Snapshot[] => routes.flatMap(({ served }) => served ?? []);
 
 /** Refuses another target's route and an address that cannot be shared. The same request gives the same snapshot. */
-export function withStaged(book: ProxyRoutes, request: StageRequest): Outcome<BookChange> {
-  const staged = decideStage(new Map(book.routes.map((record) => [record.route, record])), book.floor, request);
+export function withStaged(table: ProxyRoutes, request: StageRequest): Outcome<RoutesChange> {
+  const staged = decideStage(new Map(table.routes.map((record) => [record.route, record])), table.floor, request);
   if (!staged.ok) return staged;
   const route = request.contract.name;
-  const record = { route, target: request.target, served: recordOf(book, route)?.served ?? null, staged: staged.value };
-  return ok({ book: withRecord(book, record), snapshot: staged.value });
+  const record = {
+    route,
+    target: request.target,
+    served: recordOf(table, route)?.served ?? null,
+    staged: staged.value,
+  };
+  return ok({ table: withRecord(table, record), snapshot: staged.value });
 }
 
 /** Returns the same `book` object if the stage is already served. */
-export function withPublished(book: ProxyRoutes, { stage, generation }: Staged): Outcome<BookChange> {
-  for (const record of book.routes) {
+export function withPublished(table: ProxyRoutes, { stage, generation }: Staged): Outcome<RoutesChange> {
+  for (const record of table.routes) {
     const decision = decidePublish(record, stage);
-    if (decision.kind === 'served-already') return ok({ book, snapshot: decision.served });
+    if (decision.kind === 'served-already') return ok({ table, snapshot: decision.served });
     if (decision.kind === 'switch') {
-      return ok({ book: withRecord(book, decision.record), snapshot: decision.record.served });
+      return ok({ table: withRecord(table, decision.record), snapshot: decision.record.served });
     }
   }
   return refused(refusal('route-stage-unknown', `${stage} (generation ${generation}) is not staged.`));
 }
 
-export const withoutRoute = (book: ProxyRoutes, route: string): ProxyRoutes => ({
-  floor: Math.max(book.floor, recordOf(book, route)?.served?.generation ?? 0),
-  routes: book.routes.filter((record) => record.route !== route),
+export const withoutRoute = (table: ProxyRoutes, route: string): ProxyRoutes => ({
+  floor: Math.max(table.floor, recordOf(table, route)?.served?.generation ?? 0),
+  routes: table.routes.filter((record) => record.route !== route),
 });
 
 function withRecord({ floor, routes }: ProxyRoutes, record: RouteRecord): ProxyRoutes {

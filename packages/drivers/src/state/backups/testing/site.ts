@@ -11,7 +11,7 @@ import { createBackupDriver } from '../driver.ts';
 import { STORES } from './state.ts';
 
 /** The real driver over the state of an unmodified program. `prepare` gets the empty root, and answers its undoing. */
-export function backupSite(t: TestContext, prepare?: (root: string) => () => void) {
+export function backupContext(t: TestContext, prepare?: (root: string) => () => void) {
   const top = mkdtempSync(join(tmpdir(), 'idunn backup '));
   const root = join(top, 'state');
   mkdirSync(root);
