@@ -46,11 +46,11 @@ export interface ManagedPlace {
   readonly workload: string;
   readonly service: string;
   /** The recipe's lines that run APP with these arguments. */
-  task(...args: readonly string[]): string;
+  readonly task: (...args: readonly string[]) => string;
   /** What a migration prints about its confinement. */
   readonly confinement: RegExp;
   /** The names of the units, containers or jobs that the manager holds. */
-  held(): Promise<readonly string[]>;
+  readonly held: () => Promise<readonly string[]>;
 }
 
 export const PACKAGED = {

@@ -20,8 +20,8 @@ export interface KeeperOrders {
 
 export interface Keeper {
   /** Adds the directory of the control group that a manager gave the command. */
-  watch(group: string): void;
-  dismiss(): Promise<void>;
+  readonly watch: (group: string) => void;
+  readonly dismiss: () => Promise<void>;
 }
 
 /** Starts the process that ends a command when the daemon dies. Resolves once it is ready. */
