@@ -26,7 +26,7 @@ export const proof: Proof = {
   skip: NO_WINE,
   run: despiteCrashes(({ quick, note }) =>
     withScope(async (scope) => {
-      const { fleet, wine, asked, beacon, beaconUrl, witness, becomes, startAgent, status } =
+      const { fleet, wine, asked, beacon, beaconUrl, witness, becomes, startAgent, status, holdPipe, agentLog } =
         await ravenUnderWine(scope);
       const isWell = (target: string) =>
         until(
@@ -44,6 +44,7 @@ export const proof: Proof = {
         acked.push(await read<Acked>(`${address}/events`, { method: 'POST', body }));
       }
 
+      await Promise.all([holdPipe('agent'), holdPipe('attendant'), holdPipe('presence')]);
       const agent = await startAgent();
       await Promise.all([asked('up', 'ghostlight'), asked('up', 'beacon')]);
       const firstWorld = await world();
@@ -51,11 +52,17 @@ export const proof: Proof = {
       const first = await versions();
       note('deployed');
 
+      const ghostlight = (await status('ghostlight'))?.admitted?.activation;
       agent.kill('SIGKILL');
       await becomes('silent');
       await write(firstWorld);
+      // On Windows a program that hangs keeps this name taken. Wine frees it, so another process stands in.
+      const holder = await holdPipe(`presence-${ghostlight}`);
       await startAgent();
-      await Promise.all(Object.keys(urls).map(isWell));
+      await isWell('beacon');
+      const wasHeld = new RegExp(`another process holds \\S+-presence-${ghostlight};`).test(agentLog());
+      holder.kill('SIGKILL');
+      await isWell('ghostlight');
       const adopted = await versions();
       note('the agent was killed and started again');
 
@@ -99,6 +106,7 @@ export const proof: Proof = {
         },
         claims: [
           claim('the next agent took over the same two processes', JSON.stringify(adopted) === JSON.stringify(first)),
+          claim('a taken presence pipe of one program did not silence the other', wasHeld),
           claim('both targets serve their new commit', light?.revision === revision && lit?.version === 'two'),
           claim(
             'the old beacon was asked to end, and had ended before the new one began',
@@ -116,7 +124,7 @@ export const proof: Proof = {
           ...(suite === null
             ? []
             : [
-                claim('the supervisor passes the contract and its own tests', suite.code === 0 && suite.passed >= 17),
+                claim('the supervisor passes the contract and its own tests', suite.code === 0 && suite.passed >= 18),
                 claim('a death is seen within 500 ms', suite.deathSeenMs < 500),
               ]),
         ],

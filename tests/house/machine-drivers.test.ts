@@ -10,6 +10,8 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'drivers.ts findBubblewrap': 'the fleet’s git driver reads a repository in a sandbox',
   'check-files.ts ': 'it checks drafts before a daemon or a host exists',
   'maintenance/': 'it archives and restores the fleet’s own records, without a running daemon',
+  'backups/fleet-backup.ts ': 'it archives the fleet’s own records',
+  'backups/from-region.ts ': 'it makes a backup from the region’s bucket',
   'region/': 'a member of a region is an authority that owns its host',
 };
 

@@ -10,6 +10,7 @@ import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
+import { presenceListeners } from './presence.ts';
 import { receiveSecrets } from './secrets.ts';
 import { deployKeysIn, frozenSource } from './source.ts';
 import { createTransfers } from './transfers.ts';
@@ -55,7 +56,11 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const { fleet, machine } = enrolment;
   const received = receiveSecrets(key);
   const secrets = { secretStore: received.store, home: homedir(), timers };
-  const presence = system.socketPath(directories.runtime, 'presence');
+  const presence = presenceListeners(
+    home,
+    (socket) => callee.acceptPresence(socket),
+    (text) => log('agent', text),
+  );
   let welcome: Welcome | null = null;
 
   // Remove any deploy key left by an agent that crashed during a fetch.
@@ -106,9 +111,9 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     },
     settingsFile: `${config.file} on ${machine}`,
     hidden: () => [config.file, home.directory],
-    observerEndpoint() {
+    observerEndpoint(_target, activation) {
       if (welcome === null) throw new TypeError('an activation is minted only in a session');
-      return { socket: presence, ...welcome.observer };
+      return { socket: presence.pathOf(activation), ...welcome.observer };
     },
     attendantSocket: system.socketPath(directories.runtime, 'attendant'),
     warn: log,
@@ -119,7 +124,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const { route, routeSettings, certificates, traffic: _, site, ...everywhere } = served;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
-  await watchLaunched(workload, log);
+  const running = await watchLaunched(workload, log);
   beginAttending();
   await traffic.resume();
   if (config.read().granted.powers.includes('containers')) drivers.linux?.endLeftoverBuilds();
@@ -140,6 +145,11 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const authorized = authorizedHost(context, ownFacts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
     ...(drivers.linux === undefined ? everywhere : { ...served, backups, secrets: received.port }),
+    workload: {
+      ...served.workload,
+      start: (request) => presence.open(request.activation.activation).then(() => served.workload.start(request)),
+      retire: (target, activation) => served.workload.retire(target, activation).then(() => presence.close(activation)),
+    },
     release: { ...host.release, accepts },
     transfers: transfers.port,
     host: {
@@ -179,13 +189,14 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       welcome = given;
     },
   });
+  for (const activation of [undefined, ...running]) await presence.open(activation);
   return {
     ports,
     callee,
-    presence,
     capabilities: workload.capabilities,
     /** The programs and their attendant keep running. The log lists the programs, in case the owner must end them. */
     async close(): Promise<void> {
+      presence.closeAll();
       callee.close();
       const left = await runningLaunches(workload);
       for (const { target, pid } of left ?? []) {
@@ -217,15 +228,17 @@ const withRejoinRemedy = (keyring: Keyring, machine: string): Keyring => ({
   },
 });
 
-/** Watches the programs that run, so that their logs are bounded and they are attended while the hub is away. */
-async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Promise<void> {
+/** Watches the running programs, so that they are attended while the hub is away. Answers their activations. */
+async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Promise<readonly string[]> {
   const launched = await workload.launched?.();
-  for (const { target, activation } of launched?.kind === 'seen' ? launched.value : []) {
+  const launches = launched?.kind === 'seen' ? launched.value : [];
+  for (const { target, activation } of launches) {
     const found = await workload.find(target, activation);
     if (found.kind !== 'seen') continue;
     workload.watch(found.value);
     log('programs', `took up ${activation} of ${target}`);
   }
+  return launches.map(({ activation }) => activation);
 }
 
 /** Returns `null` if the running launches cannot be determined (I10). */

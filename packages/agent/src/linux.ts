@@ -21,6 +21,7 @@ export function linuxSystem(environment: AgentEnvironment): AgentSystem {
     platform: 'linux',
     describe: () => `Linux ${release()}`,
     socketPath: (runtime, name) => join(runtime, `${name}.sock`),
+    presencePath: (runtime) => join(runtime, 'presence.sock'),
     prepare,
     findProgram: find,
     drivers: openLinuxRuntime,

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import { openKeyring } from '@idunn/drivers';
-import { listenPrivately, type Outcome, ok, ownUser, type Refusal, within } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, within } from '@idunn/kernel';
 import { boundedLog } from '@idunn/kernel/helper';
 import { type Callee, createResponder, readsOf } from '@idunn/machine';
 import { composeAgent } from './compose.ts';
 import { type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 import { dialerOf, greetingOf, urlOf } from './hub.ts';
-import { listenOnceFree } from './once-free.ts';
 import { takeSeat } from './seat.ts';
 
 const LOG_BOUNDS = { maxBytes: 4 * 2 ** 20, linesPerSecond: 200 };
@@ -48,13 +47,6 @@ export async function runAgent(
   log('agent', `version ${version}, process ${process.pid}: ${enrolment.machine} of ${enrolment.fleet}, dials ${url}`);
 
   const agent = await composeAgent(home, { enrolment, keyring, key: key.value, log });
-  // Under root, programs run as other users. Each presence is signed, as on the observer's own socket.
-  const audience = ownUser().uid === 0 ? 'everybody' : 'this-user';
-  const presence = await listenOnceFree(
-    () => listenPrivately(agent.presence, timers, (socket) => agent.callee.acceptPresence(socket), audience),
-    timers,
-    () => log('agent', `another process holds ${agent.presence}; no presence is relayed until it lets go`),
-  );
   const callee: Callee = {
     answer: (call, deps) => agent.callee.answer(call, deps),
     attached(welcome, tell) {
@@ -80,7 +72,6 @@ export async function runAgent(
 
   const end = (await Promise.race([responder.ended, replaced.promise, stopped.then(() => null)])) ?? 'stopped';
   responder.close();
-  void presence.close();
   if (typeof end === 'object' && end.code === 'agent-removed') {
     await writeEnrolment(home, { ...enrolment, removed: true });
   }

@@ -1,7 +1,7 @@
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { holdLock, listenPrivately, type Outcome, ok, pause, refusal, refused, within } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
+import { connectPrivately } from '@idunn/kernel/ownership';
 import { z } from 'zod';
 import type { AgentHome } from './home.ts';
 
@@ -17,7 +17,8 @@ const LEAVE_MS = 15_000;
 
 /** Sends a request to the agent that runs in this directory. Returns its status, or `null` if none replies. */
 export async function askAgent(context: AgentHome, request: 'status' | 'leave'): Promise<AgentStatus | null> {
-  const socket = connect(context.system.socketPath(context.directories.runtime, 'agent'));
+  const socket = await connectPrivately(context.system.socketPath(context.directories.runtime, 'agent'));
+  if (typeof socket === 'string') return null;
   const answer = new Promise<unknown>((resolve) => {
     readLines(socket, resolve);
     socket.on('error', resolve).on('close', resolve);

@@ -9,7 +9,9 @@ export interface AgentSystem {
   /** A display name, such as `Windows 10.0.26100`. */
   describe(): string;
   /** Where a local server of this agent listens. `runtime` tells the agents of one machine apart. */
-  socketPath(runtime: string, name: 'agent' | 'attendant' | 'presence'): string;
+  socketPath(runtime: string, name: 'agent' | 'attendant'): string;
+  /** Where this activation sends its presence. Without one, the socket that programs share. */
+  presencePath(runtime: string, activation?: string): string;
   /** Creates the missing directories. Refuses if they are unusable, or if another user could modify them. */
   prepare(directories: Directories): Promise<Outcome<unknown>>;
   /** The absolute path of a program in PATH. */

@@ -14,8 +14,8 @@ import {
   schedulerIn,
   taskState,
 } from '@idunn/drivers/windows';
-import { digestBytes, type Outcome, ok, type Refusal, refusal, refused, windowsDirectory } from '@idunn/kernel';
-import { KOFFI, koffiPath, makePrivate, ownSid, PathTrust } from '@idunn/kernel/ownership';
+import { type Outcome, ok, type Refusal, refusal, refused, windowsDirectory } from '@idunn/kernel';
+import { KOFFI, koffiPath, makePrivate, ownSid, PathTrust, pipeNameOf } from '@idunn/kernel/ownership';
 import type { Directories } from '@idunn/release';
 import { type AgentCheck, type AgentEnvironment, type AgentSystem, DISMISSED } from './system.ts';
 
@@ -34,7 +34,9 @@ export function windowsSystem(environment: AgentEnvironment): AgentSystem {
   return {
     platform: 'windows',
     describe: () => `Windows ${release()}`,
-    socketPath: (runtime, name) => `\\\\.\\pipe\\idunn-${digestBytes(runtime.toLowerCase()).slice(7, 39)}-${name}`,
+    socketPath: (runtime, name) => join(runtime, name),
+    presencePath: (runtime, activation) =>
+      pipeNameOf(join(runtime, activation ? `presence-${activation}` : 'presence')),
     prepare,
     findProgram: (name) => findWindowsProgram(name, environment['PATH']),
     async drivers({ options, stages, digests, log }) {

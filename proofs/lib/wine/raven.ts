@@ -3,6 +3,7 @@ import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileS
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MachineInvitation, TargetStatus } from '@idunn/client';
+import { pipeNameOf } from '@idunn/kernel/ownership';
 import { rolldown } from 'rolldown';
 import { makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { until } from '../../../tests/e2e/lib/until.ts';
@@ -25,6 +26,14 @@ process.on('SIGINT', () => {
   setTimeout(() => process.exit(void note('ended ' + version)), 1500);
 });
 `;
+/** Tries until the name is free, and never answers. It allows one instance, or Wine 8 would let the agent join it. */
+const HOLDER = `const [, koffi, name] = process.argv;
+const create = require(koffi).load('kernel32.dll')
+  .func('intptr CreateNamedPipeW(str16, uint32, uint32, uint32, uint32, uint32, uint32, void *)');
+let isHeld = false;
+setInterval(() => {
+  if (!isHeld && (isHeld = create(name, 3, 0, 1, 4096, 4096, 0, null) !== -1)) console.log('holds it');
+}, 50);`;
 const BEACON_RECIPE = `schema = "idunn.recipe/v1"
 target = "beacon"
 
@@ -116,6 +125,19 @@ directory = 'C:\\Idunn Grüße'
     becomes,
     beaconUrl: fleet.url,
     witness: () => readFileSync(join(wine.driveC, 'witness.txt'), 'utf8').trim().split('\n'),
+    /** Starts a program that keeps the name of one of the agent's pipes taken, until it is killed. */
+    async holdPipe(name: string): Promise<ChildProcess> {
+      const said = join(fleet.work, `${name}.out`);
+      const pipe = pipeNameOf(`C:\\Idunn Grüße\\run/${name}`);
+      const koffi = wine.pathOf(join(folder, 'native/node_modules/koffi'));
+      const child = wine.spawn([wine.node, '--eval', HOLDER, koffi, pipe], { log: said });
+      await until(
+        () => readFileSync(said, 'utf8'),
+        (text) => text.includes('holds it'),
+      );
+      return child;
+    },
+    agentLog: () => readFileSync(log, 'utf8'),
     startAgent: async (): Promise<ChildProcess> => {
       const child = wine.spawn([...agent, 'run'], { log });
       await becomes('attached');

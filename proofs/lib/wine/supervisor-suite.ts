@@ -9,6 +9,7 @@ import { type TestContext, test } from 'node:test';
 import type { LaunchRequest } from '@idunn/authority';
 import { eventsOf, minted, must, mustSee, workloadPortContract } from '@idunn/authority/testing';
 import { absent, digestBytes, type Outcome, systemTimers } from '@idunn/kernel';
+import { pipeTests } from './pipe-tests.ts';
 import { benchIn, lives, pidOf } from './supervisor-bench.ts';
 
 const [root, step] = process.argv.slice(2);
@@ -46,6 +47,7 @@ async function started(t: TestContext, ...words: string[]) {
 }
 
 workloadPortContract('windows', benchOf);
+pipeTests();
 
 test('the program gets exactly its words, and its output and exit code are kept', async (t) => {
   const words = ['', 'a b', 'say "hi"', 'C:\\my files\\', '\\\\"', '%PATH% & ^ä€😀'];

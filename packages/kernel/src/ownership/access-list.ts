@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, toNamespacedPath } from 'node:path';
 import { ON_WINDOWS } from '../system/platform.ts';
-import { type FileRight, otherWhoMay, privateDescriptor, sidAt } from './descriptor.ts';
+import { type FileRight, isOwnedBy, otherWhoMay, privateDescriptor, sidAt } from './descriptor.ts';
 import { windowsCalls } from './win32.ts';
 
 /** The first component of a path at which another user could redirect it. */
@@ -14,6 +14,7 @@ export interface Untrusted {
 
 const security = windowsCalls('advapi32.dll', {
   GetFileSecurityW: 'int (str16, uint32, void *, uint32, void *)',
+  GetKernelObjectSecurity: 'int (intptr, uint32, void *, uint32, void *)',
   GetTokenInformation: 'int (intptr, int, void *, uint32, void *)',
   SetFileSecurityW: 'int (str16, uint32, void *)',
 });
@@ -31,10 +32,15 @@ export function ownSid(): string {
   return sidAt(user, TOKEN.sidAt);
 }
 
-/**
- * On Windows, restricts a path to this user and administrators. For a directory, this includes files created in it
- * later.
- */
+/** Whether this user or an administrator owns the object behind a handle. No other user can name them as its owner. */
+export function isOwnObject(handle: number): boolean {
+  const descriptor = Buffer.alloc(DESCRIPTOR_LIMIT_BYTES);
+  const isRead =
+    security().GetKernelObjectSecurity(handle, OWNER, descriptor, descriptor.length, Buffer.alloc(4)) !== 0;
+  return isRead && isOwnedBy(descriptor, ownSid());
+}
+
+/** On Windows, closes a file, or a directory and what is made in it later, to all but this user and administrators. */
 export function makePrivate(path: string): void {
   if (
     ON_WINDOWS &&

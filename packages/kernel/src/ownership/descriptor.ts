@@ -55,6 +55,15 @@ export function otherWhoMay(descriptor: Buffer, right: FileRight, own: string): 
   return other === undefined ? null : (NAMES[other] ?? other);
 }
 
+/**
+ * Whether a self-relative security descriptor names `own`, SYSTEM or the administrators as the owner. Windows gives
+ * every object an owner. Wine, which has one user, leaves it out unless the creator names one.
+ */
+export function isOwnedBy(descriptor: Buffer, own: string): boolean {
+  const owner = descriptor.readUInt32LE(4);
+  return owner === 0 || [own, ...TRUSTED.slice(0, 2)].includes(sidAt(descriptor, owner));
+}
+
 /** FILE_ALL_ACCESS, and the flags by which files and directories inherit an entry. */
 const [ALL, INHERITED] = [0x1f_01ff, 0x3];
 /** Self-relative, with a list that inherits nothing from the parent directory. */

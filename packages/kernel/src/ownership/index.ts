@@ -1,8 +1,10 @@
+export { pipeNameOf } from '../system/pipe-names.ts';
 export { makePrivate, ownSid, sharedWith } from './access-list.ts';
 export { libc } from './libc.ts';
 export { type HeldSocket, isStillHeld, type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
 export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
+export { connectPrivately, openPipe } from './pipe.ts';
 export { lives } from './process.ts';
 export { sharedRead } from './shared-read.ts';
 export { hasSqliteHeader, SQLITE_HEADER } from './sqlite-header.ts';

@@ -156,7 +156,7 @@ export class Mint {
     const minted: Minted = {
       ...said,
       socket: files.endpoint,
-      observer: observerEndpoint(said.activation.target),
+      observer: observerEndpoint(said.activation.target, said.activation.activation),
       audience: { fleet, machine },
       authorityKey,
     };

@@ -18,7 +18,7 @@ export interface WorkloadDriverOptions extends SecretSources {
   /** Returns the target's signer key that Expected names. It is written to `signer.key`. */
   readonly signerKeyFor: (target: string, keyId: string) => Promise<Outcome<SigningKey>>;
   /** Where the target's programs reach the observer; `null` for the observer itself. */
-  readonly observerEndpoint: (target: string) => ObserverEndpoint | null;
+  readonly observerEndpoint: (target: string, activation?: string) => ObserverEndpoint | null;
   /** Absolute path of a file of an installed release; an empty `path` names the artifact itself. */
   readonly artifactFile: (release: Digest, artifact: string, path: string) => string;
   /**

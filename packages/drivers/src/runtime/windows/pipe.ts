@@ -1,15 +1,8 @@
-import { Socket } from 'node:net';
 import { ok, pause, refusal, refused } from '@idunn/kernel';
-import { kernel32, windowsCalls, windowsLife } from '@idunn/kernel/ownership';
+import { openPipe, windowsLife } from '@idunn/kernel/ownership';
 import type { ReachPipe } from '../channel/reach.ts';
-import { calls, INVALID_HANDLE } from './process.ts';
+import { calls } from './process.ts';
 
-/** Node's own C runtime has to make the descriptor. */
-const node = windowsCalls(process.execPath, { uv_open_osfhandle: 'int (intptr)' });
-
-const [READ_AND_WRITE, OPEN_EXISTING] = [0xc000_0000, 3];
-/** `FILE_FLAG_OVERLAPPED`, and `SECURITY_SQOS_PRESENT` at the anonymous level: no server can act as the agent. */
-const FLAGS = 0x4000_0000 | 0x10_0000;
 /** The polling interval, because Windows has no event for a new pipe. */
 const LOOK_MS = 10;
 
@@ -24,19 +17,15 @@ export const reachPipe: ReachPipe = async ({ main, path, timers, abandoned }, wi
   });
   try {
     for (;;) {
-      const pipe = calls().CreateFileW(path, READ_AND_WRITE, 0, null, OPEN_EXISTING, FLAGS, 0);
-      const life = windowsLife(main.pid, main.startTime);
-      if (pipe !== INVALID_HANDLE) {
-        if (life.kind === 'seen' && serverOf(pipe) === main.pid) {
-          return ok(new Socket({ fd: node().uv_open_osfhandle(pipe), readable: true, writable: true }));
-        }
-        kernel32().CloseHandle(pipe);
-      }
+      const lifeOf = () => windowsLife(main.pid, main.startTime);
+      const pipe = openPipe(path, (handle) => serverOf(handle) === main.pid && lifeOf().kind === 'seen');
+      if (typeof pipe !== 'string') return ok(pipe);
+      const life = lifeOf();
       if (life.kind !== 'seen') {
         const why = life.kind === 'unknown' ? life.because : `process ${main.pid} is gone`;
         return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
       }
-      if (pipe !== INVALID_HANDLE) {
+      if (pipe === 'foreign') {
         return refused(refusal('channel-foreign-listener', `A process other than ${main.pid} serves ${path}.`));
       }
       if (late || abandoned()) {

@@ -1,6 +1,7 @@
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
+import { connectPrivately } from '@idunn/kernel/ownership';
 
 export type HelperAnswer<T> =
   | { readonly kind: 'value'; readonly value: T }
@@ -93,7 +94,7 @@ export class ControlLink<P extends HelperProtocol> {
   async connect(): Promise<Outcome<P['answers']['hello']>> {
     if (this.#hello !== null) return ok(this.#hello);
     this.#isMute = false;
-    const socket = await open(this.#options.controlSocket);
+    const socket = await connectPrivately(this.#options.controlSocket);
     if (typeof socket === 'string') return outcomeOf<never>(unreached(socket), this.#options);
     this.#socket = socket;
     socket.on('error', () => undefined); // `close` follows.
@@ -178,12 +179,3 @@ export class ControlLink<P extends HelperProtocol> {
 }
 
 const unreached = (because: string): HelperAnswer<never> => ({ kind: 'unreachable', because });
-
-/** The connected socket, or why there is none. */
-function open(path: string): Promise<Socket | string> {
-  return new Promise((resolve) => {
-    const socket = connect(path);
-    socket.once('error', (error) => resolve(error.message));
-    socket.once('connect', () => resolve(socket));
-  });
-}
