@@ -5,16 +5,13 @@ import { type Result, runScenario } from './lib/everywhere/scenario.ts';
 import { claim, type Proof } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
 
-/** The places that refuse no step of the scenario. */
-const OPEN_PLACES = ['process'];
-
 export const proof: Proof = {
   name: 'everywhere',
   promise: 'The same commands do the same wherever a service runs, fail no request, and lose no write.',
   skip: NO_SERVER || NO_PODMAN,
   async run({ quick, note }) {
     const results = new Map<string, Result>();
-    for (const name of process.env['IDUNN_PLACES']?.split(',') ?? OPEN_PLACES) {
+    for (const name of process.env['IDUNN_PLACES']?.split(',') ?? Object.keys(PLACES)) {
       const open = PLACES[name];
       if (open === undefined) throw new Error(`${name} is none of ${Object.keys(PLACES).join(', ')}`);
       const run = { quick, note: (text: string) => note(`${name}: ${text}`) };

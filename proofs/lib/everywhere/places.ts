@@ -27,7 +27,7 @@ const PACKAGED = {
 };
 
 const AGENT = { user: 'ada', folder: '/home/ada/idunn-agent', directory: '/home/ada/idunn' };
-const POWERS = ['routes', 'secrets', 'backups', 'restore', 'migrations', 'exec'];
+const POWERS = ['route', 'secrets', 'backups', 'restore', 'migrations', 'exec'];
 
 export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> = {
   async process(scope) {
@@ -45,7 +45,7 @@ export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> 
       host: server,
       group: /libpod/,
       node: process.execPath,
-      program: (path, args) => `entrypoint = ["${process.execPath}"]\nargs = ["{artifact:server}/${path}", ${args}]`,
+      program: (path, args) => `args = ["${process.execPath}", "{artifact:server}/${path}", ${args}]`,
     };
   },
   /** Two servers that share only a network and the repository. The agent runs as a user unit of an ordinary user. */
@@ -66,9 +66,11 @@ export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> 
     await joinAsRaven(home, host);
     const binding = (await readFile(home.path(BINDING), 'utf8'))
       .replace(/^target = .*$/m, '$&\nnode = "raven"')
+      // A booted test server has /proc/sys read-only, so only root can sandbox a build step there.
+      .replace('"bubblewrap"', '"host-native"')
       .replaceAll(/^(?:alternate_)?user = .*\n/gm, '');
     await writeFile(home.path(BINDING), binding);
-    return { ...PACKAGED, home, host, group: /\/idunn-main\.raven\.service\// };
+    return { ...PACKAGED, home, host, group: /\/idunn-main\.raven\.(?:service|scope)\// };
   },
 };
 
