@@ -139,7 +139,9 @@ export function isOutOfSight({ machine, admitted, static: site, transaction, inc
   return machine.state !== 'attached' || incidents.some(({ code }) => code === 'agent-silent');
 }
 
-type Sighted = DeepReadonly<Pick<TargetStatus, 'machine' | 'admitted' | 'static' | 'transaction' | 'incidents'>>;
+type Sighted = DeepReadonly<
+  Pick<TargetStatus, 'machine' | 'admitted' | 'transaction' | 'incidents'> & Partial<Pick<TargetStatus, 'static'>>
+>;
 
 export const silenceNote = (machine: string, since: string, nowMs: number): { what: string; more: string } => ({
   what: `${machine} has been silent for ${silence(since, nowMs)}.`,

@@ -11,7 +11,7 @@ import type {
 } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 import type { DigestMemo, HostPort, ReleaseMover, ReleaseService, RouteContract } from '@idunn/release';
-import type { Adoption } from './adopt/adoption.ts';
+import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
@@ -58,7 +58,7 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly resumeTraffic: () => Promise<void>;
   /** The user of a running program; `null` if that is Idunn's own. */
   readonly runsAs: (activation: string) => Promise<Separation | null>;
-  readonly adoption: Adoption;
+  readonly adoption: HostAdoption;
   /** Whether a control group is delegated to Idunn. */
   readonly hasControlGroups: boolean;
   readonly teardown: Teardown;

@@ -30,7 +30,7 @@ interface MoveRehearsal extends Originals {
   readonly start: RehearsalRequest | null;
 }
 
-export type Adoption = ReturnType<typeof createAdoption>;
+export type HostAdoption = ReturnType<typeof createAdoption>;
 
 /** Moves the data of an adopted service into a state, and back. */
 export const createAdoption = (
