@@ -121,7 +121,8 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const host = await openHost(options, (context) => system.drivers(context));
   const { drivers, facts: ownFacts, logs, upkeep, backups, beginAttending, close, ...served } = host;
   const { workload, attendant, traffic } = drivers;
-  const { route, routeSettings, certificates, traffic: _, site, ...everywhere } = served;
+  // Only Linux serves traffic.
+  const { route: _r, routeSettings: _rs, certificates: _c, traffic: _t, site: _s, ...everywhere } = served;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
   const running = await watchLaunched(workload, log);

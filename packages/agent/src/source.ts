@@ -56,8 +56,8 @@ export function frozenSource(
   }
 
   return {
-    push: git.push,
-    pushed: git.pushed,
+    push: (...asked) => git.push(...asked),
+    pushed: (...asked) => git.pushed(...asked),
     resolve: (request, signal) => git.resolve(request, signal),
     async stage(target, facts, stage, signal) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;

@@ -126,7 +126,7 @@ directory = 'C:\\Idunn Grüße'
     beaconUrl: fleet.url,
     witness: () => readFileSync(join(wine.driveC, 'witness.txt'), 'utf8').trim().split('\n'),
     /** Starts a program that keeps the name of one of the agent's pipes taken, until it is killed. */
-    async holdPipe(name: string): Promise<ChildProcess> {
+    holdPipe: async (name: string): Promise<ChildProcess> => {
       const said = join(fleet.work, `${name}.out`);
       const pipe = pipeNameOf(`C:\\Idunn Grüße\\run/${name}`);
       const koffi = wine.pathOf(join(folder, 'native/node_modules/koffi'));

@@ -39,7 +39,7 @@ export interface Podman {
   /** Runs its command line and answers the output. */
   readonly podman: (...words: readonly string[]) => Promise<string>;
   /** Makes and loads an image. `reference` is `NAME@sha256:…`, and no registry has it. */
-  image(options?: ImageOptions): Promise<{ readonly id: string; readonly reference: string }>;
+  readonly image: (options?: ImageOptions) => Promise<{ readonly id: string; readonly reference: string }>;
   /** Ends the API service, and leaves the containers running. */
   stop(): Promise<void>;
   start(): Promise<void>;

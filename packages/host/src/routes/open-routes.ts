@@ -31,7 +31,11 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
   const { name, directories, clock, timers, log } = host;
   const onSpawn = (pid: number): void => onHelper?.(pid);
   const fileServer = new FileServer({
-    ...{ fleet: name, build: fileServerBuild(), onSpawn, clock, timers },
+    fleet: name,
+    build: fileServerBuild(),
+    onSpawn,
+    clock,
+    timers,
     controlSocket: join(directories.runtime, 'files.sock'),
     logFile: join(directories.logs, 'file-server.log'),
   });
@@ -47,7 +51,9 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
   const routes = await withFirewall(host, await dispatchRoutes(host, router.port, redact));
   const siteRoutes = new SiteRoutes({
     bookFile: join(directories.state, ROUTED_SITES),
-    ...{ server: fileServer, port: routes, timers },
+    server: fileServer,
+    port: routes,
+    timers,
     log: (text) => log('sites', text),
   });
   const acme = createAcmeDriver(directories.state, timers);

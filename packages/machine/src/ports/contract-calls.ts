@@ -8,8 +8,14 @@ import { count, list, name, object, outcome, text } from './words.ts';
 const inside = text.refine((path) => !path.split('/').includes('..'), 'a path without ..');
 const file = object({ path: inside, digest, bytes: count, executable: z.boolean(), link: text.exactOptional() });
 const document = object({
-  ...{ id: text, kind: text, artifact: name, path: inside },
-  ...{ release: digest, digest, name: inside, files: list(z.tuple([inside, file])) },
+  id: text,
+  kind: text,
+  artifact: name,
+  path: inside,
+  release: digest,
+  digest,
+  name: inside,
+  files: list(z.tuple([inside, file])),
 });
 
 export const contracts: CallRows<ContractPort> = {

@@ -195,7 +195,8 @@ function readServed(node: Node): Entry | null {
   const { route, query } = CALLS[name.text as CallName];
   const texts = (names: readonly string[]): Tree => Object.fromEntries(names.map((one) => [one, 'string']));
   const inPath = route.match(/(?<=:)\w+/g);
-  const fields = query === null ? [] : Object.entries<{ _zod: { optin?: string | undefined } }>(shapes[query].shape);
+  const byName = { ...shapes };
+  const fields = query === null ? [] : Object.entries<{ _zod: { optin?: string | undefined } }>(byName[query].shape);
   const inQuery = fields.map(([field, { _zod }]) => (_zod.optin === undefined ? field : `${field}?`));
   const asked = { ...(inPath && { Params: texts(inPath) }), ...(query && { 'Querystring?': texts(inQuery) }) };
   // The records say only 'route' where a release did not declare the parameters.
