@@ -47,7 +47,7 @@ async function placeDraft(draft: string, content: string | Uint8Array, owner?: F
   await writeDraft(draft, content, owner);
 }
 
-/** A start waits for several of these files, so only a large one goes through the thread pool. */
+/** Writes small files synchronously: a launch waits for several of them, and the thread pool would be slower. */
 async function writeDraft(draft: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   const file = openSync(draft, 'wx', 0o600);
   try {

@@ -66,7 +66,7 @@ export const servicePlan = (plan: AnyPlan): Outcome<Plan> =>
     ? refused(refusal('not-a-service', `${plan.target} is a static release: it has no process and no state.`))
     : ok(plan);
 
-/** Compiles recipe, binding and facts into a frozen plan. A refusal lists all faults of both files. */
+/** Compiles a frozen plan. A refusal lists every fault in the recipe and in the binding. */
 export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const { fleet, machine, binding: bound, facts } = inputs;
   // A manager creates the control groups, even if the daemon could not.

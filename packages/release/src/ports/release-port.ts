@@ -70,7 +70,7 @@ export interface ReleaseService extends Required<ReleasePort> {
 export interface ReleasePort {
   /** Resolves the ref, proves the facts and compiles the plan. Touches nothing but the object cache. */
   plan(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>>;
-  /** The same for a target of either kind; `plan` refuses a static release. */
+  /** Like `plan`, but also accepts a static release. */
   planAny?(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>>;
   /**
    * Copies the exact tree and the pinned inputs to the authority's stage and verifies them. Returns the tree's digest,

@@ -52,7 +52,7 @@ function* closeRoute(tx: TransactionRecord, e: DeployEvidence, replica: Replica)
   yield* awaitRequests(tx, e, replica, { fromMs, withinMs: Math.min(drainMs, FINISH_MS) });
 }
 
-/** Whether the row now names no holder, and that fences every remaining process of the target (I1). Tried only once. */
+/** Tries once to revoke the lease. Returns whether all remaining processes of the target are now fenced (I1). */
 function* fenceByEpoch(tx: TransactionRecord, e: DeployEvidence, replica: Replica): Steps<boolean> {
   const plan = planOf(e, replica.plan);
   const { activation } = replica.document;

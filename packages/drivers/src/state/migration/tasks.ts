@@ -11,9 +11,9 @@ export interface MigrationTasks {
   logOf(target: string, id: string): string;
   /** Starts nothing. Call `end` afterwards, also after a refusal. */
   prepare(run: TaskRun): Promise<Outcome<PreparedTasks>>;
-  /** Proves that no process of the run is left, also one of an earlier daemon (I1). Returns why it cannot. */
+  /** Kills the run's processes, including an earlier daemon's (I1). Returns the reason if one may survive. */
   end(id: string): Promise<string | null>;
-  /** Ends the runs that an earlier daemon left. If one survives, its grant calls `end` again. */
+  /** Ends the runs that an earlier daemon left. If one survives, finishing its migration calls `end` again. */
   sweep(): Promise<void>;
   /** The first and last lines of the output without secrets, to append to a sentence. */
   lastWords(run: Pick<TaskRun, 'id' | 'log'>): Promise<string>;

@@ -262,7 +262,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async shun(route, activations) {
       return outcomeOf(await link.call('shun', { route, activations: [...activations] }, ANSWER_MS), ROUTER);
     },
-    // Serialized, so that a renewal that is still looking up its process cannot arrive after the share has ended.
+    // The engine repeats a rollout's share. Serialize the calls, so that a slow repeat cannot revive an ended one.
     share: (route, order) => shares.take(route, () => share(route, order)),
     async tally(route) {
       const answer = await link.call('tally', { route }, ANSWER_MS);

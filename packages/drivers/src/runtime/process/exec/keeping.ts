@@ -13,7 +13,7 @@ const KILL_MS = 5_000;
 export interface KeeperOrders {
   /** The directories of the control groups that may contain the command. */
   readonly groups: { readonly unified: readonly string[]; readonly legacy: readonly string[] };
-  /** Held open for a command that may only read them. */
+  /** The keeper holds these open, because a read-only command cannot create their `-wal` and `-shm` files. */
   readonly databases: readonly string[];
   readonly runs: RunsAs | null;
 }
