@@ -238,3 +238,18 @@ test('a migration needs its powers and its interpreter only if the binding permi
   const lines = ['powers = ["route", "migrations", "backups", "restore"]', '[programs]', 'other = "/opt/other"'];
   assert.deepEqual(await linesFor('migrate'), { lines });
 });
+
+test('a call that runs a migration needs its interpreter, whatever the binding permits', async (t) => {
+  const { authorize } = machine(t, ...ALL.slice(0, 2), 'powers = ["route", "migrations"]', ...NODE);
+  const run = { program: { ...launch.program, origin: 'host', path: '/opt/other' }, args: [] };
+  const listing = { ...plan, transition: { kind: 'none', migrations: [{ run }] } } as unknown as Plan;
+  const why = await authorize({ method: 'migration.run', target, plan: listing, launch, state });
+  assert.deepEqual(why?.detail, { lines: ['[programs]', 'other = "/opt/other"'] });
+});
+
+test('a rehearsal copies only from a granted place', async (t) => {
+  const { codeOf } = machine(t, ...ALL, ...NODE);
+  const rehearse = { ...start, method: 'workload.rehearse' };
+  assert.equal(await codeOf({ ...rehearse, paths: ['/srv/ghostlight/copy'] }), null);
+  assert.equal(await codeOf({ ...rehearse, paths: ['/srv/other'] }), 'agent-not-granted');
+});

@@ -36,7 +36,9 @@ export function createAuthorizer(
     const called = powersOfCall(method);
     const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
     const needs = needsOf(
-      begins ? (plan ?? call) : { target: isExcused ? undefined : target, state, paths: call.paths },
+      begins
+        ? { ...(plan ?? call), migrates: method.startsWith('migration.') }
+        : { target: isExcused ? undefined : target, state, paths: call.paths },
     );
     const powers = [...needs.powers, ...called];
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];

@@ -38,6 +38,8 @@ interface Asked {
   readonly health?: HealthContract | undefined;
   readonly runners?: Plan['runners'];
   readonly transition?: NonNullable<Plan['transition']>;
+  /** The call runs the plan's migrations, even those that its binding does not permit. */
+  readonly migrates?: boolean;
   readonly route?: Plan['route'];
   readonly site?: SiteContract;
   readonly paths?: readonly string[] | undefined;
@@ -49,7 +51,7 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state, health, route, site, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
-  const runs = changesState(asked) ? migrationRuns(asked) : [];
+  const runs = asked.migrates === true || changesState(asked) ? migrationRuns(asked) : [];
   const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
   const manager = launch?.manager === undefined ? [] : [launch.manager];
   const confined = [...Object.values(runners), ...manager].filter((one) => 'mounts' in one);

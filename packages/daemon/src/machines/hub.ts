@@ -21,7 +21,9 @@ export { urlOf } from './listener.ts';
 const CLOCK_SET_MS = 1_000;
 
 /** An agent without `upkeep.tryDriver` would accept a plan with these, and fail at the build or the start. */
-const wholeHostFields = ({ launch, runners, contracts }: Plan): string[] => [
+const wholeHostFields = ({ launch, runners, contracts, transition, replicas = 1 }: Plan): string[] => [
+  ...((transition?.kind ?? 'none') === 'none' && transition?.everyRelease === undefined ? [] : ['migrations']),
+  ...(replicas > 1 ? ['replicas'] : []),
   ...(launch.manager === undefined ? [] : [`the driver ${launch.manager.driver}`]),
   ...(launch.compiled === undefined ? [] : ['compiled files']),
   ...(contracts === undefined ? [] : ['contracts']),

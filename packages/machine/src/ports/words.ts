@@ -34,7 +34,11 @@ export const evidence = <T extends z.ZodType>(value: T) =>
 
 // The API's schema of a plan names every field, in looser types.
 export const plan = typed<Plan>(shownPlan.omit({ policy: true, stateChange: true, difference: true }));
-export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true, difference: true }));
+export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true, difference: true })).refine(
+  // The agent joins both to its own directories.
+  ({ site }) => [site.artifact, site.carry?.destination ?? site.artifact].every((one) => name.safeParse(one).success),
+  'the artifact and the carried file of a site are single names',
+);
 export const anyPlan = z.union([plan, staticPlan]);
 export const launch = typed<LaunchContract>(shownPlan.shape.launch);
 export const state = typed<StateContract>(shownPlan.shape.state.unwrap());

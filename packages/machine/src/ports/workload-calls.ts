@@ -99,7 +99,11 @@ export const workload: CallRows<CarriedWorkload> = {
       }),
     ]),
     answer: outcome(z.union([z.literal('passed'), object({ warnings: warningsSchema })])),
-    about: (asked) => ({ target: asked.target, ...partsOf(asked) }),
+    about: (asked) => ({
+      target: asked.target,
+      ...partsOf(asked),
+      paths: asked.copyOf === undefined ? [] : [asked.copyOf],
+    }),
     long: 'shared',
   },
   find: {
