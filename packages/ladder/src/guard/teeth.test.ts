@@ -95,14 +95,14 @@ const variants: readonly Variant[] = [
   },
   {
     file: 'registry/resolve.ts',
-    from: 'any.some((text) => means(slot, text))',
-    to: 'own !== null && means(slot, own)',
+    from: 'any.some((text) => refersTo(slot, text))',
+    to: 'own !== null && refersTo(slot, own)',
     red: 'a guarded slot is met by any reading of the text',
   },
   {
     file: 'registry/resolve.ts',
-    from: 'const slot = guarded ?? slots.find((one) => own !== null && means(one, own));',
-    to: 'const slot = slots.find((one) => own !== null && means(one, own)) ?? guarded;',
+    from: 'const slot = guarded ?? slots.find((one) => own !== null && refersTo(one, own));',
+    to: 'const slot = slots.find((one) => own !== null && refersTo(one, own)) ?? guarded;',
     red: 'doubt falls to the guarded side',
   },
   {

@@ -12,10 +12,10 @@ export type Resolution = { readonly kind: 'slot'; readonly slot: Slot } | { read
  */
 export function resolve(slots: readonly Slot[], ref: TargetRef): Resolution {
   const { own, any } = readingsOf(ref);
-  const guarded = slots.find((slot) => slot.guarded && any.some((text) => deps(slot, text)));
-  const slot = guarded ?? slots.find((one) => own !== null && deps(one, own));
+  const guarded = slots.find((slot) => slot.guarded && any.some((text) => refersTo(slot, text)));
+  const slot = guarded ?? slots.find((one) => own !== null && refersTo(one, own));
   return slot === undefined ? { kind: 'unknown' } : { kind: 'slot', slot };
 }
 
-const deps = (slot: Slot, text: string): boolean =>
+const refersTo = (slot: Slot, text: string): boolean =>
   identitiesOf(slot).some((identity) => identity.text === text) || basesOf(slot).some((base) => isOf(base, text));

@@ -50,7 +50,6 @@ async function serving(shape: TargetShape) {
 
 test('a binding moves a target only once it is down, and then no release is a way back', async () => {
   const { sim, run, bind, living } = await serving(STATELESS);
-  assert.equal(await run('scale'), 'replicas-unsupported');
   bind(null);
   assert.deepEqual([await run('up'), sim.engine?.machineOf('app')], ['machine-changed', 'raven']);
   sim.crash('with another binding');

@@ -33,7 +33,8 @@ test('certificates that end soon or are unusable, and faults that repeat, are to
           return () => undefined;
         },
       },
-      route: { read: async () => served },
+      machineOf: () => 'local',
+      on: () => ({ route: { read: async () => served } }),
     },
     library: { anyPlan: async () => ({ route: { name: 'app', tls: {} } }) },
     incidents: {

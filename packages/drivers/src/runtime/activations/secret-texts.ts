@@ -1,13 +1,15 @@
 /** Shorter values occur in ordinary text, so redacting them would only reveal them. */
 const REDACTABLE_CHARACTERS = 6;
-/** An imported env file makes secrets of its plain settings too. Hiding these words would only garble every log. */
+/**
+ * An imported env file turns its plain settings into secrets too. Redacting these words would only garble every log.
+ */
 const COMMON_WORD = /^(?:production|development|staging|preview|localhost|127\.0\.0\.1|0\.0\.0\.0|(?:en|dis)abled)$/i;
 const PLAIN_SETTING = /(?:^|_)(?:ENV|ENVIRONMENT|LOG_LEVEL|LOG_CHANNEL|TZ|TIMEZONE|LANG|LOCALE|DRIVER|DB_CONNECTION)$/;
 const PLAIN_VALUE = /^[A-Za-z/_-]{1,32}(?:\.UTF-8)?$/;
 const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
 /**
- * The forms in which a program may print a secret: whole, percent-encoded, by line, as JSON strings, or as a URL's
+ * The forms in which a secret might be printed: whole, percent-encoded, each line, each JSON string, or a URL's
  * password.
  */
 export function textsOf(secret: string, name: string): readonly string[] {
@@ -24,7 +26,7 @@ function stringsIn(json: string): readonly string[] {
   try {
     JSON.parse(json.trim(), (_, value: unknown) => typeof value === 'string' && strings.push(value));
   } catch {
-    // Most secrets are no JSON.
+    // Most secrets are not JSON.
   }
   return strings;
 }
