@@ -10,6 +10,7 @@ import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
+import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
 import { receiveSecrets } from './secrets.ts';
 import { deployKeysIn, frozenSource } from './source.ts';
@@ -213,8 +214,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
 const ifGranted =
   (home: AgentHome, machine: string, tryDriver: LinuxDrivers['tryDriver']): LinuxDrivers['tryDriver'] =>
   async (driver) => {
-    const powers = [driver === 'container' ? 'containers' : driver] as const;
-    const why = new Grants(home).whyNot(machine, { powers, programs: [], paths: [] });
+    const why = new Grants(home).whyNot(machine, { powers: powersOfFeature(driver), programs: [], paths: [] });
     return why === null ? tryDriver(driver) : { kind: 'unusable', because: why.reason, remedy: why.remedy };
   };
 

@@ -8,19 +8,18 @@ import {
   type AgentPower,
   companionLaunch,
   type Directories,
+  featuresOfPlan,
   type HealthContract,
   hostInterpreters,
-  type LaunchContract,
   migrationRuns,
-  type Plan,
+  type PlanParts,
   plannedSecrets,
-  type SiteContract,
   type StateContract,
   sitePaths,
   withCommandSecrets,
 } from '@idunn/release';
 import type { AgentHome } from './home.ts';
-import { changesState, powersOfPlan } from './powers.ts';
+import { powersOfFeature } from './powers.ts';
 
 /** The grants that a call needs on this machine. */
 export interface AgentNeeds {
@@ -31,19 +30,13 @@ export interface AgentNeeds {
   readonly paths: readonly string[];
 }
 
-interface Asked {
+interface Asked extends PlanParts {
   readonly target?: string | undefined;
-  readonly launch?: LaunchContract | undefined;
   readonly state?: StateContract | null | undefined;
   readonly health?: HealthContract | undefined;
-  readonly runners?: Plan['runners'];
-  readonly transition?: NonNullable<Plan['transition']>;
   /** The call runs the plan's migrations, even those that its binding does not permit. */
   readonly migrates?: boolean;
-  readonly route?: Plan['route'];
-  readonly site?: SiteContract;
   readonly paths?: readonly string[] | undefined;
-  readonly contracts?: NonNullable<Plan['contracts']>;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
@@ -51,7 +44,8 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state, health, route, site, runners = {} } = asked;
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
-  const runs = asked.migrates === true || changesState(asked) ? migrationRuns(asked) : [];
+  const features = featuresOfPlan(asked);
+  const runs = asked.migrates === true || features.includes('migration') ? migrationRuns(asked) : [];
   const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
   const manager = launch?.manager === undefined ? [] : [launch.manager];
   const confined = [...Object.values(runners), ...manager].filter((one) => 'mounts' in one);
@@ -61,7 +55,7 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const onHost = Object.values(runners).filter(({ kind }) => kind !== 'container');
   return {
     target,
-    powers: powersOfPlan(asked),
+    powers: features.flatMap(powersOfFeature),
     programs: [
       ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),

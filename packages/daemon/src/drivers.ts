@@ -22,6 +22,7 @@ import {
   accessTo,
   type BindingDocument,
   type BuildShelf,
+  buildsInContainers,
   createAuthorizationStore,
   createBuildShelf,
   type Fleet,
@@ -177,8 +178,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     openLinuxRuntime,
   );
   const { mover, linux } = host.drivers;
-  const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
-  if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) linux.endLeftoverBuilds();
+  const runners = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.runner);
+  if (runners.some(buildsInContainers)) linux.endLeftoverBuilds();
   const local = host.release;
   // Reloads the bindings first, so that the plan uses the files as they are now.
   const planAny: typeof local.planAny = async (request, signal) => {

@@ -19,6 +19,7 @@ import {
   isStaticPlan,
   loginOf,
   longestHoldMs,
+  runtimeHas,
   withRehearsalTime,
 } from '@idunn/release';
 import { readHistory } from './api/history.ts';
@@ -324,7 +325,7 @@ function separationCheck({ user }: DaemonHost, { bindings }: Fleet): DoctorCheck
   }
   const workloads = [...bindings].map(([target, { binding }]) => ({ target, ...binding.workload }));
   const without = workloads
-    .filter(({ user, driver }) => user === undefined && driver !== 'systemd')
+    .filter(({ user, driver }) => user === undefined && !runtimeHas({ driver }, 'allocates-users'))
     .map(({ target }) => target);
   if (without.length === 0) {
     return good(check, `each of ${workloads.length} targets runs as a user of its own; root runs none of them`);

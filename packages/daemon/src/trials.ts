@@ -1,7 +1,7 @@
 import type { DoctorCheck } from '@idunn/client';
 import type { DriverTrial } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
-import { compileRoute, type ManagerContract, type RouteContract } from '@idunn/release';
+import { buildsInContainers, compileRoute, type ManagerContract, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import type { Hosts } from './machines/hosts.ts';
 import { unlessSilent } from './routes/checks.ts';
@@ -25,7 +25,7 @@ export function usesOf(
 ): readonly DriverUse[] {
   const uses: DriverUse[] = [];
   if (workload !== undefined) uses.push({ driver: workload, verb: 'runs', trial: () => upkeep.tryDriver?.(workload) });
-  if (Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile')) {
+  if (buildsInContainers(runners)) {
     uses.push({ driver: 'container runner', verb: 'builds', trial: () => upkeep.tryDriver?.('container') });
   }
   if (route?.proxy) uses.push({ driver: route.proxy.driver, verb: 'carries', trial: () => traffic?.tryProxy(route) });

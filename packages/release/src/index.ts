@@ -185,10 +185,12 @@ export {
   placesOfPlan,
   type TargetPlace,
 } from './combinations/places.ts';
+export { runtimeHas } from './combinations/runtimes.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
+export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export type { DraftFile as Draft } from './service/draft.ts';

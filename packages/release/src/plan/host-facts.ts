@@ -3,6 +3,7 @@ import type { Digest, Evidence, Refusal } from '@idunn/kernel';
 import type { Untrusted } from '@idunn/kernel/ownership';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { type Fleet, fleetOn, ownDirectories } from '../fleet/fleet.ts';
 import { readersOf } from '../fleet/readers.ts';
 import type { ListenAddress, RouteContract } from '../model/plan.ts';
@@ -124,7 +125,7 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
     listen: listenAddresses(binding),
     ...(route && { route: { name: route.name ?? binding.target, ...(proxy && { proxy }) } }),
     sandbox: true,
-    ...(binding.workload.user === undefined && binding.workload.driver !== 'systemd'
+    ...(binding.workload.user === undefined && !runtimeHas(binding.workload, 'allocates-users')
       ? {}
       : {
           accounts: [

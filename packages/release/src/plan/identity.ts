@@ -2,6 +2,7 @@ import type { Evidence } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
@@ -18,7 +19,7 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     faultAt(document, path, 'workload-user-unusable', message),
   ];
   if (user === undefined) {
-    const isDynamic = binding.workload.driver === 'systemd';
+    const isDynamic = runtimeHas(binding.workload, 'allocates-users');
     const ownerless = (
       [
         [['workload', 'alternate_user'], other],

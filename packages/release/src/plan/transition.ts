@@ -2,6 +2,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfBinding } from '../combinations/places.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
@@ -11,7 +12,6 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
-import { confinesTasks } from './managers/managers.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 const UNSUPPORTED = 'feature-not-yet-supported';
@@ -45,7 +45,7 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
     not('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
   }
   const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration' || at[0] === 'release_command');
-  const isRoot = host.uid === 0 && workload.user === undefined && !confinesTasks(binding);
+  const isRoot = host.uid === 0 && workload.user === undefined && !runtimeHas(workload, 'confines-tasks');
   if (program !== undefined && state.transition === 'migrate' && isRoot) {
     const what = program.at[0] === 'migration' ? 'a migration' : 'a release command';
     const message = `${what} never runs as root: name a user in [workload] of the binding`;
@@ -65,7 +65,7 @@ function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { un
     const related = bound.document.place(['state', 'transition']);
     faults.push(faultAt(asked.document, ['release_command'], 'not-admitted', message, related));
   }
-  if (unconfined && !confinesTasks(bound.binding)) {
+  if (unconfined && !runtimeHas(bound.binding.workload, 'confines-tasks')) {
     const { reason, remedy } = unconfined;
     const message = `[release_command] is tried only in a sandbox without a network. ${reason} ${remedy}`;
     faults.push(faultAt(asked.document, ['release_command'], 'rehearsal-exposed', message.replace(/\.$/, '')));

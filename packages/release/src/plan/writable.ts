@@ -1,6 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfDrivers } from '../combinations/places.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName } from '../configuration/path.ts';
@@ -44,7 +45,7 @@ export function checkWritableHere(
       bound.document.place(['workload']),
     );
   }
-  if (unconfined === null || driver === 'systemd') return [];
+  if (unconfined === null || runtimeHas({ driver }, 'mounts')) return [];
   const message = `${name} needs bubblewrap. ${unconfined.reason} ${unconfined.remedy}`;
   return [faultAt(document, first.at, 'writable-paths-unavailable', message.replace(/\.$/, ''))];
 }

@@ -9,7 +9,6 @@ import type { ManagerPlanning } from './planning.ts';
 const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
-  confinesTasks: true,
   check({ asked, bound: { binding, document }, host }): readonly ConfigFault[] {
     const { service } = asked.recipe;
     if (service?.image === undefined) {

@@ -1,4 +1,5 @@
 import type { Binding } from '../../binding/schema.ts';
+import { runtimeHas } from '../../combinations/runtimes.ts';
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ManagerContract } from '../../model/drivers.ts';
@@ -21,14 +22,12 @@ export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
   const { asked, bound } = inputs;
   const { driver } = bound.binding.workload;
   const planning = PLANNINGS[driver];
-  if (asked.recipe.service?.image !== undefined && driver !== 'container') {
+  if (asked.recipe.service?.image !== undefined && !runtimeHas({ driver }, 'runs-images')) {
     const message = 'an image needs driver = "container" in [workload] of the binding';
     return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message, bound.document.place(['workload']))];
   }
   return planning?.check?.(inputs) ?? [];
 }
-
-export const confinesTasks = ({ workload }: Binding): boolean => PLANNINGS[workload.driver]?.confinesTasks === true;
 
 export function compileManager(inputs: ManagerInputs): Pick<LaunchContract, 'manager'> {
   const planning = PLANNINGS[inputs.bound.binding.workload.driver];

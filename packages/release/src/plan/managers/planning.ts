@@ -15,8 +15,6 @@ export interface ManagerInputs {
 
 /** What one value of `workload.driver` adds to a plan. */
 export interface ManagerPlanning<Contract extends ManagerContract = ManagerContract> {
-  /** The manager runs migrations itself, confined and never as root. So they need no sandbox of Idunn's. */
-  readonly confinesTasks?: true;
   /** Reports the requests of recipe and binding that this driver cannot meet. */
   check?(inputs: ManagerInputs): readonly ConfigFault[];
   /** Called only if there are no faults. */

@@ -19,7 +19,6 @@ const contractOf = ({ workload }: Binding): SystemdContract => ({
 });
 
 export const systemdPlanning: ManagerPlanning<SystemdContract> = {
-  confinesTasks: true,
   check({ bound: { binding, document }, host }) {
     const { dynamicUser, relaxed, devices } = contractOf(binding);
     const not = (path: Path, message: string): ConfigFault =>

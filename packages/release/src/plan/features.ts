@@ -1,0 +1,43 @@
+import type { Feature } from '../combinations/features.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
+import type { LaunchContract, Plan } from '../model/plan.ts';
+import type { StaticPlan } from '../model/site.ts';
+import { PUSHED_ORIGIN } from '../source/origin.ts';
+import { plannedSecrets, withCommandSecrets } from './secrets.ts';
+
+/** A plan, or the parts of it that one call to an agent carries. */
+export type PlanParts = Partial<
+  Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts' | 'source' | 'prebuilt'> & Pick<StaticPlan, 'site'>
+> & { readonly launch?: LaunchContract | undefined };
+
+/** Whether one of these runners needs the container engine. */
+export const buildsInContainers = (runners: Readonly<Record<string, { readonly kind: string }>>): boolean =>
+  Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile');
+
+/** The features that a plan needs from its machine, as rows of the table of combinations. */
+export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
+  const { launch, runners = {}, transition, route, contracts, source, prebuilt, site } = parts;
+  const places = placesOfDrivers(launch?.manager?.driver, route?.proxy?.driver);
+  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
+  const used: Partial<Record<Feature, boolean>> = {
+    systemd: places.includes('systemd'),
+    nomad: places.includes('nomad'),
+    container: places.includes('container'),
+    'container-steps': buildsInContainers(runners),
+    contracts: contracts !== undefined,
+    push: source?.origin === PUSHED_ORIGIN,
+    // A machine fetches an artifact with a URL by itself.
+    prebuilt: prebuilt?.artifacts.some(({ url }) => url === null) === true,
+    compiled: launch?.compiled !== undefined,
+    // A recipe may list migrations that its binding does not permit. Those never run.
+    migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
+    'stored-secret': secrets.some((one) => 'storedFor' in one),
+    route: Boolean(route),
+    acme: route?.tls?.acme === true,
+    firewall: route?.firewall === true,
+    haproxy: places.includes('haproxy'),
+    nginx: places.includes('nginx'),
+    static: site !== undefined,
+  };
+  return (Object.keys(used) as Feature[]).filter((feature) => used[feature]);
+}

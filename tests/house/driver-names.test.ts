@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Repository, readRepository, repositoryOf } from './lib/repository.ts';
+
+const NAME = String.raw`(?:'|(?:MACHINE|OWN_NODE)\b)`;
+const FIELD = String.raw`\b(?:driver|machine|node)\b`;
+const COMPARISON = new RegExp(
+  [
+    String.raw`(?<!typeof [\w.?]*)${FIELD} [!=]== ${NAME}`,
+    String.raw`switch \([\w.?]*${FIELD}\)`,
+    String.raw`'\]\.includes\([\w.?]*${FIELD}\)`,
+  ].join('|'),
+  'g',
+);
+
+/** How often each file compares a driver or a machine with a fixed name. */
+function comparisons({ files }: Repository): Record<string, number> {
+  const counts = [...files.values()].flatMap(({ path, role, room, code }) => {
+    const count = role === 'product' && room !== null && room !== 'simulator' ? code.match(COMPARISON)?.length : 0;
+    return count ? [[path.replace(/^packages\/(\w+)\/src/, '$1'), count] as const] : [];
+  });
+  return Object.fromEntries(counts);
+}
+
+/** The comparisons that may stay, by their reason. */
+const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  'selects the code of a driver': {
+    'daemon/region/machine.ts': 2,
+    'daemon/region/settings.ts': 1,
+    'drivers/runtime/attendant/driver.ts': 1,
+    'drivers/runtime/channel/driver.ts': 2,
+    'drivers/traffic/proxies/dispatch.ts': 1,
+    'release/binding/static.ts': 1,
+  },
+  'reads or checks a setting of that driver': {
+    'agent/grants.ts': 1,
+    'daemon/forwarded-check.ts': 1,
+    'daemon/region/doctor.ts': 1,
+    'drivers/runtime/containers/images.ts': 1,
+    'drivers/runtime/containers/manager.ts': 1,
+    'drivers/runtime/process/gate/launcher-birth.ts': 1,
+    'drivers/runtime/process/rehearsal/outside-stores.ts': 1,
+    'release/fleet/region.ts': 1,
+    'release/model/own-user.ts': 1,
+    'release/plan/check-grants.ts': 1,
+  },
+  'asks whether an address or a file belongs to the daemon’s machine': {
+    'client/fleet/toml.ts': 1,
+    'daemon/backups/fleet-restore.ts': 2,
+    'daemon/maintenance/recover.ts': 1,
+    'release/binding/checks.ts': 1,
+    'release/model/graph.ts': 1,
+  },
+  'chooses a default': { 'daemon/offsite/settings.ts': 1 },
+  'words a message': {
+    'cli/deploy/render-plan.ts': 1,
+    'release/fleet/fleet.ts': 1,
+    'release/plan/graph.ts': 1,
+  },
+};
+
+test('the table or a capability decides what is possible, never the name of a driver or a machine', () => {
+  assert.deepEqual(comparisons(readRepository()), Object.assign({}, ...Object.values(ALLOWED)));
+});
+
+test('the rule sees each way to ask for a name, and lets comments and other comparisons pass', () => {
+  const texts = {
+    'package.json': '{}',
+    'packages/host/src/a.ts': "a?.driver === 'nomad'; node !== OWN_NODE; switch (a.driver) {} ['a'].includes(machine);",
+    'packages/host/src/b.ts': "a.driver === b.driver; typeof a.node === 'string'; // driver === 'nomad'",
+  };
+  assert.deepEqual(comparisons(repositoryOf(new Map(Object.entries(texts)))), { 'host/a.ts': 4 });
+});
