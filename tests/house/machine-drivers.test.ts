@@ -6,7 +6,6 @@ import { readRepository, repositoryOf } from './lib/repository.ts';
 /** Where the daemon may use a machine driver, by the start of `FILE NAME`. Each serves the fleet, not a host. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'drivers.ts host.drivers': 'it opens the host',
-  'drivers.ts findProgram': 'the fleet’s git driver needs git and ssh',
   'drivers.ts findBubblewrap': 'the fleet’s git driver reads a repository in a sandbox',
   'check-files.ts ': 'it checks drafts before a daemon or a host exists',
   'maintenance/': 'it archives and restores the fleet’s own records, without a running daemon',

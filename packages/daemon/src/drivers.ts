@@ -7,14 +7,13 @@ import {
   createGitSource,
   createObserverLink,
   findBubblewrap,
-  findProgram,
   type GitSource,
   type ObserverDriver,
   type Reading,
   readSecret,
 } from '@idunn/drivers';
 import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
-import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
+import { findProgram, type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {

@@ -28,11 +28,11 @@ export * from './traffic/sites/index.ts';
 
 // Aliases for the names that were released.
 
+// Released under these names.
+export type { CopyContext as CopySite } from '@idunn/kernel/helper';
 export type { ReaderAccount as Account } from './build/git/reader.ts';
 export type { ObserverDriver as ObserverLink } from './runtime/observer-link/observer-link.ts';
 export type * from './runtime/supervisor/manager.ts';
-// Released under these names.
-export type { CopyContext as CopySite } from './system/run-program.ts';
 export type * from './system/trial.ts';
 export { routeCapabilities } from './traffic/proxies/capabilities.ts';
 export * from './traffic/proxies/directory.ts';

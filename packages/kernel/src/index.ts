@@ -10,6 +10,7 @@ export {
   risingId,
   type Timers,
 } from './clock.ts';
+export { decryptFor, encryptFor } from './crypto/cipher.ts';
 export {
   type Envelope,
   type Header,
@@ -66,10 +67,15 @@ export {
   releaseAuthorizationSchema,
   signReleaseAuthorization,
 } from './crypto/release-authorization.ts';
+export { openBox, type SealedBox, sealBox } from './crypto/sealed-box.ts';
 export { DIGEST_PATTERN, type Digest, digestBytes, digestJson, isDigest } from './digest.ts';
+export { isErrno, messageOf } from './errors.ts';
 export { absent, type Evidence, seen, unknown } from './evidence.ts';
 export type { Json, JsonObject } from './json.ts';
+export { Loop } from './loop.ts';
+export { isPrivateAddress } from './private-address.ts';
 export { type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
+export { sideBySide } from './side-by-side.ts';
 export {
   checkKey,
   conflictOf,
@@ -103,6 +109,7 @@ export { resultCodeOf } from './store/sqlite/faults.ts';
 export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy, undoReturn } from './store/sqlite/offline.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
 export { systemClock } from './system/clock.ts';
+export { findProgram, isExecutable } from './system/find-program.ts';
 export { randomIds } from './system/ids.ts';
 export { keepSocket } from './system/kept-socket.ts';
 export { NETWORK_VARIABLES } from './system/network-variables.ts';
@@ -127,12 +134,10 @@ export {
   type TextFault,
   whyInstallReadsSource,
 } from './text/index.ts';
+export { Turns } from './turns.ts';
+export { pause, unless, within } from './waiting.ts';
 
 // Aliases for the names that were released.
 
-export { Loop } from './loop.ts';
-export { isPrivateAddress } from './private-address.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
-export { Turns } from './turns.ts';
-export { pause, unless, within } from './waiting.ts';

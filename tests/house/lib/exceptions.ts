@@ -289,7 +289,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'write',
     because: 'tells its starter that it serves',
   },
-  { path: `${drivers}/system/descriptors.ts`, rule: 'write', because: 'opens /dev/null' },
+  { path: `${kernel}/helper/descriptors.ts`, rule: 'write', because: 'opens /dev/null' },
   {
     path: `${drivers}/replication/file-copies/mirror.ts`,
     rule: 'write',

@@ -1,6 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { findProgram } from '@idunn/drivers';
-import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, findProgram, type Outcome, ok } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
 import { createLanes, rebased } from '@idunn/release';
 import type { RegionKey } from './key.ts';

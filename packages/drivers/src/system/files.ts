@@ -14,10 +14,9 @@ import {
 } from 'node:fs';
 import { lstat, mkdir, readdir, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { ON_WINDOWS, readPlainFile, readPlainFileSync, renameOver } from '@idunn/kernel';
+import { isErrno, ON_WINDOWS, readPlainFile, readPlainFileSync, renameOver } from '@idunn/kernel';
 import { libc, makePrivate } from '@idunn/kernel/ownership';
 import { SMALL_FILE_BYTES } from '@idunn/release';
-import { isErrno } from './errors.ts';
 
 /** The suffix of a file that is still being written. A leftover one comes from a daemon that died. */
 export const DRAFT = '.draft';

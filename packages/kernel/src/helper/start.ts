@@ -2,7 +2,9 @@ import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
-import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import type { Code } from '../catalogue/index.ts';
+import type { Timers } from '../clock.ts';
+import { type Outcome, ok, type Refusal, refusal, refused } from '../refusal.ts';
 
 /** A program of Idunn that runs beside the daemon and outlives it. */
 export interface HelperLaunch {

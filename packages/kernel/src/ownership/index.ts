@@ -6,6 +6,7 @@ export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
 export { connectPrivately, openPipe } from './pipe.ts';
 export { lives } from './process.ts';
+export { readSecretFile } from './secret-file.ts';
 export { sharedRead } from './shared-read.ts';
 export { hasSqliteHeader, SQLITE_HEADER } from './sqlite-header.ts';
 export { type DatabaseSearch, strayDatabases } from './stray-databases.ts';

@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { findProgram } from '@idunn/drivers';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { accountOf, groupOf, type Plan } from '@idunn/release';
 import type { Logger } from 'pino';
 

@@ -1,5 +1,4 @@
-import { decryptFor, encryptFor } from '@idunn/drivers';
-import { type Digest, digestJson } from '@idunn/kernel';
+import { type Digest, decryptFor, digestJson, encryptFor } from '@idunn/kernel';
 import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
 import { derivedKey, type RegionKey, readRegionKeys } from '../key.ts';
 import { filesOf, keepText, readText } from './files.ts';

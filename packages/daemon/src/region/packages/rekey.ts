@@ -1,10 +1,11 @@
-import { openBox, sealBox } from '@idunn/drivers';
 import {
   canonicalJson,
   type Outcome,
   ok,
+  openBox,
   refusal,
   refused,
+  sealBox,
   signEnvelope,
   verificationKey,
   verifyEnvelope,

@@ -1,3 +1,4 @@
-export { type Bubblewrap, findBubblewrap, findProgram } from '../../system/sandbox/find.ts';
+export { findProgram } from '@idunn/kernel';
+export { type Bubblewrap, findBubblewrap } from '../../system/sandbox/find.ts';
 export { type BubblewrapRunnerOptions, createBubblewrapRunner } from './runner.ts';
 export { type SandboxAbilities, type SandboxTrial, trySandbox } from './try.ts';

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
-import { onlyThese, withNothing } from '../../system/descriptors.ts';
+import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import type { StepGroup } from './group.ts';
 import { MADE_FILES } from './places.ts';
 import { readStatus, type SandboxStatus } from './status.ts';

@@ -3,9 +3,9 @@ import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { pipeline, type Readable } from 'node:stream';
 import { getCACertificates } from 'node:tls';
+import { isErrno, messageOf } from '@idunn/kernel';
 import { jsonOf, PACKAGE_LIMITS, type RegistrySettings } from '@idunn/release';
 import { z } from 'zod';
-import { isErrno, messageOf } from '../../system/errors.ts';
 import { apiHost, loginFor } from './credentials.ts';
 import { RegistryFault } from './fault.ts';
 

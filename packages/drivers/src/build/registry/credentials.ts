@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
+import { isErrno, messageOf } from '@idunn/kernel';
 import { jsonOf } from '@idunn/release';
 import { z } from 'zod';
-import { isErrno, messageOf } from '../../system/errors.ts';
 import { RegistryFault } from './fault.ts';
 
 const text = z.string().optional();

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { killGroup, ok } from '@idunn/kernel';
+import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import type { HostNativeGrant, RunnerPort } from '@idunn/release';
-import { onlyThese, withNothing } from '../../system/descriptors.ts';
 import { readStat } from '../../system/linux/proc.ts';
 import { type Bubblewrap, findBubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { type Aftermath, type Confinement, exitOf } from './confinement.ts';

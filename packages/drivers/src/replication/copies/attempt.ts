@@ -1,5 +1,14 @@
-import { type Code, type Evidence, type Outcome, ok, type Refusal, refusal, refused, unknown } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import {
+  type Code,
+  type Evidence,
+  messageOf,
+  type Outcome,
+  ok,
+  type Refusal,
+  refusal,
+  refused,
+  unknown,
+} from '@idunn/kernel';
 
 /** An exception that carries a refusal out of multi-step work. */
 class Refused extends Error {

@@ -15,8 +15,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, type TestContext, test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
+import { asProgram, PECULIAR } from '@idunn/kernel/testing';
 import type { BlobBucket, Copy, InstallRequest } from '@idunn/region';
-import { asProgram, PECULIAR } from '../../state/copy/testing/databases.ts';
 import { NO_MINIO, startMinio } from '../s3/testing/minio.ts';
 import { CopyingMachine, given, type MachineOptions, markOf, RELEASE, until } from './testing/machine.ts';
 

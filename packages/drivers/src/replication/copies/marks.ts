@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readPlainFileSync } from '@idunn/kernel';
+import { isThere, RESTORED, RESTORING } from '@idunn/kernel/state-files';
 import type { Mark } from '@idunn/region';
-import { isThere, RESTORED, RESTORING } from '../../state/sqlite-lease/exchange.ts';
 import type { DatabaseCopier } from '../database-copies/driver.ts';
 import { isSameMark } from '../database-copies/wal-reader/mark-row.ts';
 import { all } from './attempt.ts';

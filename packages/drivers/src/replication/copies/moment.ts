@@ -1,7 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import { type Digest, refusal, refused } from '@idunn/kernel';
-import { isThere } from '../../state/sqlite-lease/exchange.ts';
-import { openDatabase } from '../../system/no-follow.ts';
+import { isThere, openDatabase } from '@idunn/kernel/state-files';
 import { chainAt, inspect, restore } from '../database-copies/restore.ts';
 import { PieceShelf } from '../database-copies/shelf.ts';
 import { readMarkRow } from '../database-copies/wal-reader/mark-row.ts';

@@ -2,7 +2,7 @@ import { chmodSync, lstatSync, mkdirSync, readdirSync, realpathSync, renameSync 
 import { basename, dirname, join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
-import { pinDirectory, SIDE_FILES } from '../../system/no-follow.ts';
+import { pinDirectory, SIDE_FILES } from '@idunn/kernel/state-files';
 import type { StorePlaces } from './places.ts';
 
 interface At {

@@ -1,7 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { replaceFile, syncToDisk } from '@idunn/kernel';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno, replaceFile, syncToDisk } from '@idunn/kernel';
 
 /**
  * Reads one of our small JSON files. Returns `null` if it is missing, or if a power cut corrupted it before it was

@@ -1,6 +1,6 @@
 import { constants, lstat, open, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { OWN_FILES } from '@idunn/kernel/state-files';
 import { must } from './attempt.ts';
 import { makePrivate } from './notes.ts';
 import type { CopiesOptions } from './options.ts';

@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { refusal, refused } from '@idunn/kernel';
-import { SIDE_FILES } from '../../system/no-follow.ts';
+import { SIDE_FILES } from '@idunn/kernel/state-files';
 import { must } from '../copies/attempt.ts';
 import { readNote, removeNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace } from '../copies/store-copier.ts';

@@ -1,6 +1,5 @@
-import { pause } from '@idunn/kernel';
+import { messageOf, pause } from '@idunn/kernel';
 import type { Following, FollowPace } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
 import type { Deps } from './deps.ts';
 import type { FollowedDatabase } from './followed.ts';
 

@@ -1,8 +1,7 @@
 import { createReadStream, readSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import type { DatabaseVerdict } from '@idunn/kernel';
-import { judgeDatabase } from '../../state/copy/judge.ts';
-import { openDatabase } from '../../system/no-follow.ts';
+import { judgeDatabase, openDatabase } from '@idunn/kernel/state-files';
 import { openPiece, type Page, type Pages } from './piece.ts';
 
 export interface Check {

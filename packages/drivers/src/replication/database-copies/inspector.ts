@@ -1,7 +1,7 @@
 /** The program that checks or compares one database. Reads its orders from stdin, and writes the result to stdout. */
 import { constants, setPriority } from 'node:os';
 import { json } from 'node:stream/consumers';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf } from '@idunn/kernel';
 import { type Check, type Comparison, differenceOf, verdictOf } from './inspection.ts';
 
 const orders = (await json(process.stdin)) as Check | Comparison;

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import type { DatabaseVerdict, Timers } from '@idunn/kernel';
-import { runProgram } from '../../system/run-program.ts';
+import { runProgram } from '@idunn/kernel/helper';
 import { endOf, newestChain } from './chain.ts';
 import type { Check, Comparison } from './inspection.ts';
 import { applyPiece, type PieceShelf, type StoredPiece } from './shelf.ts';

@@ -1,5 +1,4 @@
-import { pause, Turns, within } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, pause, Turns, within } from '@idunn/kernel';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';

@@ -1,7 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pause, refusal, unless } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, pause, refusal, unless } from '@idunn/kernel';
 import { readNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
 import { endOf, isFull, nameOf, newestChain } from './chain.ts';

@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
-import type { Clock, Timers } from '@idunn/kernel';
-import { Loop } from '@idunn/kernel';
+import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
 import {
   type BlobBucket,
   blobsToDelete,
@@ -12,7 +11,6 @@ import {
   type Retention,
   stampsToDelete,
 } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
 import { filesOf, found, readList, stored } from './lists.ts';
 
 const FIRST_AFTER_MS = 600_000;

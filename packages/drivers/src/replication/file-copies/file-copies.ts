@@ -4,6 +4,7 @@ import {
   type Clock,
   type Code,
   type Evidence,
+  messageOf,
   type Outcome,
   ok,
   refusal,
@@ -12,9 +13,8 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
+import { pinDirectory } from '@idunn/kernel/state-files';
 import type { BlobBucket } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
-import { pinDirectory } from '../../system/no-follow.ts';
 import type { StoreCopier, StorePlace } from '../copies/store-copier.ts';
 import { compare } from './compare.ts';
 import { Digests } from './digests.ts';

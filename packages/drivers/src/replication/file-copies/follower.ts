@@ -1,7 +1,5 @@
-import type { Clock, Timers } from '@idunn/kernel';
-import { Loop } from '@idunn/kernel';
+import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
 import type { BlobBucket, Following, FollowPace } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
 import type { StorePlace } from '../copies/store-copier.ts';
 import type { Digests } from './digests.ts';
 import { Lists } from './lists.ts';

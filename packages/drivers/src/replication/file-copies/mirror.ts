@@ -1,8 +1,8 @@
 import { chmod, lstat, mkdir, open, rename, rmdir, symlink, unlink, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sideBySide } from '@idunn/kernel';
 import { pinSync, removeTree } from '@idunn/kernel/ownership';
 import type { BlobBucket } from '@idunn/region';
-import { sideBySide } from '../../system/side-by-side.ts';
 import { type Digests, digestAt, reading } from './digests.ts';
 import { BucketFault, type FileEntry, filesOf, found, type ListEntry } from './lists.ts';
 import { bytesOf, type Found, fingerprintOf, scan, shown } from './scan.ts';

@@ -1,9 +1,7 @@
 import { dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { newReport, serverOf } from '@idunn/kernel/state-files';
 import { type BlobBucket, KEYS } from '@idunn/region';
-import { newReport } from '../../state/copy/findings.ts';
-import { serverOf } from '../../state/copy/servers.ts';
-import { messageOf } from '../../system/errors.ts';
 import { Digests } from './digests.ts';
 import { type FileList, filesOf, found, Lists } from './lists.ts';
 import { mirror, treeIn } from './mirror.ts';

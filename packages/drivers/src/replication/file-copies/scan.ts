@@ -1,8 +1,8 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
-import { isErrno } from '../../system/errors.ts';
-import { SIDE_FILES } from '../../system/no-follow.ts';
+import { SIDE_FILES } from '@idunn/kernel/state-files';
 import { ENTRIES_LIMIT } from './lists.ts';
 
 /** Leaves room for the path of the directory in which another machine makes the copy. */

@@ -1,6 +1,4 @@
-import type { Timers } from '@idunn/kernel';
-import { Loop } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { Loop, messageOf, type Timers } from '@idunn/kernel';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import type { Digests } from './digests.ts';
 import { leftOutOf } from './scan.ts';

@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Clock, syncToDisk } from '@idunn/kernel';
+import { type Clock, isErrno, messageOf, sideBySide, syncToDisk } from '@idunn/kernel';
 import type { SyncPinned } from '@idunn/kernel/ownership';
+import { pinDirectory } from '@idunn/kernel/state-files';
 import { type BlobBucket, KEYS, listsToDelete } from '@idunn/region';
-import { isErrno, messageOf } from '../../system/errors.ts';
-import { pinDirectory } from '../../system/no-follow.ts';
-import { sideBySide } from '../../system/side-by-side.ts';
 import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
 import { StoredContents } from './contents.ts';
 import type { Digests } from './digests.ts';

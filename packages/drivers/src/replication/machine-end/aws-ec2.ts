@@ -1,6 +1,5 @@
-import { type Clock, type Evidence, seen, systemClock, unknown } from '@idunn/kernel';
+import { type Clock, type Evidence, messageOf, seen, systemClock, unknown } from '@idunn/kernel';
 import type { MachineEnd } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
 import type { BucketKey } from '../s3/credentials.ts';
 import { EC2_METADATA_URL, readInstanceRole } from '../s3/instance-role.ts';
 import { type Ec2Instance, instanceOf } from './ec2-identity.ts';

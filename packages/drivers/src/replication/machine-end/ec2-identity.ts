@@ -1,7 +1,6 @@
 import { createPublicKey, verify } from 'node:crypto';
-import { decodeJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { decodeJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { messageOf } from '../../system/errors.ts';
 import { EC2_METADATA_URL, openMetadata } from '../s3/instance-role.ts';
 import { EC2_KEYS } from './ec2-keys.ts';
 import { machineIdentity } from './identity.ts';

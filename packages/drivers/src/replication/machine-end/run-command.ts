@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import type { Timers } from '@idunn/kernel';
+import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import { PathTrust } from '@idunn/kernel/ownership';
-import { onlyThese, withNothing } from '../../system/descriptors.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Timeout for the program. The region lets another member call it no earlier than 70 s after this call began. */

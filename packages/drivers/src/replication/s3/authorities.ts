@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 /** The certificate authorities trusted for a store. By default Node would ignore those that the system trusts. */
 export async function trustedAuthorities(caFile: string | undefined): Promise<Outcome<SecureContext>> {

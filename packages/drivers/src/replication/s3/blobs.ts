@@ -12,10 +12,8 @@ import {
   UploadPartCommand,
   UploadPartCopyCommand,
 } from '@aws-sdk/client-s3';
-import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, messageOf, type Outcome, ok, refusal, refused, seen, sideBySide, unknown } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
-import { messageOf } from '../../system/errors.ts';
-import { sideBySide } from '../../system/side-by-side.ts';
 import { type S3Connection, STALL_MS } from './connection.ts';
 import { explain, isNoSuchKey, Refused } from './faults.ts';
 

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { readSecretFile } from '../../system/secrets/file.ts';
+import { readSecretFile } from '@idunn/kernel/ownership';
 
 export interface BucketKey {
   readonly accessKeyId: string;

@@ -1,5 +1,4 @@
-import { type Refusal, refusal } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Refusal, refusal } from '@idunn/kernel';
 import type { BucketLocation } from './location.ts';
 
 /** Carries a refusal of ours through the SDK. */

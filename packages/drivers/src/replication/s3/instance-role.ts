@@ -1,6 +1,5 @@
-import { decodeJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { decodeJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { messageOf } from '../../system/errors.ts';
 import type { BucketKey } from './credentials.ts';
 
 /** EC2's instance metadata service. */

@@ -11,7 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno } from '@idunn/kernel';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';

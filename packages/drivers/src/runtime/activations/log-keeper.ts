@@ -1,8 +1,7 @@
 import { type FSWatcher, statSync, watch } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { ON_WINDOWS, renameOver, type Timers } from '@idunn/kernel';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno, ON_WINDOWS, renameOver, type Timers } from '@idunn/kernel';
 import { namesIn, unlinkIfThere } from '../../system/files.ts';
 import { type LogLimits, type Redactor, rotateIfLarge } from './log-file.ts';
 import { type LogSpan, notedSpans, noteSpan, timesOf, writeSpans } from './log-times.ts';

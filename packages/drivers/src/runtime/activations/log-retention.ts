@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno } from '@idunn/kernel';
 import { unlinkIfThere } from '../../system/files.ts';
 
 /** How many exited activations of a target keep their logs: enough to investigate a bad week. */

@@ -1,5 +1,5 @@
 import { appendFileSync, readFileSync, renameSync, type Stats, statSync, writeFileSync } from 'node:fs';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno } from '@idunn/kernel';
 import { DRAFT } from '../../system/files.ts';
 
 /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rmdir } from 'node:fs/promises';
 import { test } from 'node:test';
 import { type Evidence, systemTimers } from '@idunn/kernel';
-import { ControlLink } from '../../system/helper/link.ts';
+import { ControlLink } from '@idunn/kernel/helper';
 import { codeOf, must } from '../process/testing/bench.ts';
 import { channelsOf } from './channels.ts';
 import { type AttendantProtocol, heardSchema } from './protocol.ts';

@@ -26,11 +26,11 @@ import {
   type VerificationKey,
   verificationKey,
 } from '@idunn/kernel';
+import { ControlLink, type HelperAnswer, outcomeOf } from '@idunn/kernel/helper';
 import { type Activation, isSameRuntime, mainProcess, type Presence } from '@idunn/readiness';
 import type { z } from 'zod';
 import { hungAt } from '../../system/helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
-import { ControlLink, type HelperAnswer, outcomeOf } from '../../system/helper/link.ts';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import {
   type AttendantHello,

@@ -1,7 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import { Readable } from 'node:stream';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 /**
  * Docker 20.10 and Podman 4 speak 1.41 at most, and Docker 29.0 to 29.2 speaks 1.44 at least. For Idunn's calls the two

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, digestJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type ContainerContract, type LaunchContract, writeDurably } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';

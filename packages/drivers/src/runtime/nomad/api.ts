@@ -2,11 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { request as http, type IncomingMessage } from 'node:http';
 import { request as https, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { readSecretFile } from '@idunn/kernel/ownership';
 import type { NomadSettings } from '@idunn/release';
 import type { ZodType } from 'zod';
-import { messageOf } from '../../system/errors.ts';
-import { readSecretFile } from '../../system/secrets/file.ts';
 
 const ANSWER_MS = 10_000;
 /** How long Nomad may hold a blocking query. It adds up to a sixteenth. */

@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno } from '@idunn/kernel';
 
 /** Both ends of an activation's fifo, for the moment of the spawn. */
 export interface PipeEnds {

@@ -1,8 +1,7 @@
 import { readlink, stat } from 'node:fs/promises';
 import type { ProcessHandle } from '@idunn/authority';
-import { absent, type Digest, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
+import { absent, type Digest, digestJson, type Evidence, messageOf, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
-import { messageOf } from '../../system/errors.ts';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import type { FileDigests } from './file-digests.ts';
 import { gateStateOf } from './gate/standing.ts';

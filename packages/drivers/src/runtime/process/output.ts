@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, constants, openSync } from 'node:fs';
-import { type Outcome, ok, pause, type Timers } from '@idunn/kernel';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import { makeFifo, unlinkIfThere } from '../../system/files.ts';
 import { bornInside } from '../../system/linux/control-group.ts';
 import type { ProcessManager } from '../supervisor/manager.ts';

@@ -1,8 +1,6 @@
 import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
-import { isExecutable } from '../../system/sandbox/find.ts';
+import { isExecutable, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 export type Argv = readonly [string, ...string[]];
 

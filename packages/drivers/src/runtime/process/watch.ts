@@ -1,6 +1,5 @@
 import type { ProcessHandle, WorkloadEvent } from '@idunn/authority';
-import type { Timers } from '@idunn/kernel';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno, type Timers } from '@idunn/kernel';
 import { type Hierarchy, onEvents } from '../../system/linux/control-group.ts';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import { watchPipe } from './death-pipe.ts';

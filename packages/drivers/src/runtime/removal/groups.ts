@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno } from '@idunn/kernel';
 import { members, ownGroup, parseHierarchies, removeGroup } from '../../system/linux/control-group.ts';
 
 /** Removes the fleet's control groups from every place where a daemon makes them. */

@@ -1,11 +1,10 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isErrno } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { OWN_FILES, SIDE_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
-import { isErrno } from '../../system/errors.ts';
 import { namesIn } from '../../system/files.ts';
-import { SIDE_FILES } from '../../system/no-follow.ts';
-import { OWN_FILES } from '../../system/user/lease-carriers.ts';
 
 /** The paths of a state's stores, relative to its root. */
 export const stateEntries = ({ stores }: StateContract): readonly string[] =>

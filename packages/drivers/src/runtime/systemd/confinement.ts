@@ -1,8 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Refusal, refusal } from '@idunn/kernel';
+import { isErrno, type Refusal, refusal } from '@idunn/kernel';
 import type { ResourceLimits } from '@idunn/release';
-import { isErrno } from '../../system/errors.ts';
 import { ownGroup, parseHierarchies } from '../../system/linux/control-group.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 

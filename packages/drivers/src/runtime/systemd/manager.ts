@@ -1,10 +1,21 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Exit } from '@idunn/authority';
-import { absent, type Outcome, ok, pause, refusal, refused, seen, type Timers, Turns, unknown } from '@idunn/kernel';
+import {
+  absent,
+  messageOf,
+  type Outcome,
+  ok,
+  pause,
+  refusal,
+  refused,
+  seen,
+  type Timers,
+  Turns,
+  unknown,
+} from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { Timers } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Timers } from '@idunn/kernel';
 import type { DriverTrial } from '../../system/trial.ts';
 import { Bus, SYSTEM_BUS } from './bus.ts';
 

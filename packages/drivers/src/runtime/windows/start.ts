@@ -1,7 +1,6 @@
 import { userInfo } from 'node:os';
-import { digestJson, type Outcome, ok, refusal, refused, withWindowsVariables } from '@idunn/kernel';
+import { digestJson, messageOf, type Outcome, ok, refusal, refused, withWindowsVariables } from '@idunn/kernel';
 import { creationTime, hasExited, kernel32, windowsError } from '@idunn/kernel/ownership';
-import { messageOf } from '../../system/errors.ts';
 import { createPrivate } from '../../system/files.ts';
 import type { FileDigests } from '../process/file-digests.ts';
 import { notStartable } from '../process/program-file.ts';

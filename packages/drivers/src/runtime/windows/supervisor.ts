@@ -3,6 +3,7 @@ import {
   absent,
   type Digest,
   type Evidence,
+  messageOf,
   type Outcome,
   ok,
   pause,
@@ -14,7 +15,6 @@ import {
 import { hasExited, kernel32, openJob, openProcess, windowsLife, withHandle } from '@idunn/kernel/ownership';
 import { isSameRuntime, type ObservedRuntime, type WindowsIdentity } from '@idunn/readiness';
 import type { DigestMemo } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import { unlinkIfThere } from '../../system/files.ts';
 import { keptNames } from '../activations/activation-directory.ts';
 import type { WorkloadDriverOptions } from '../activations/options.ts';

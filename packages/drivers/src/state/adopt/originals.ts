@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
 import { lstat, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { messageOf } from '../../system/errors.ts';
-import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopyContext } from '../../system/run-program.ts';
+import { SIDE_FILES } from '@idunn/kernel/state-files';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import type { BackupFacts } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';

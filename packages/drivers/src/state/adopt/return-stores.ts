@@ -2,15 +2,13 @@ import { execFile } from 'node:child_process';
 import { access, chmod, constants, lstat, mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
 import { pin, removeTree } from '@idunn/kernel/ownership';
-import { messageOf } from '../../system/errors.ts';
-import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopyContext } from '../../system/run-program.ts';
+import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
 import { giveEntries } from '../../system/user/tree.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
-import { isThere } from '../sqlite-lease/exchange.ts';
 import { type ForeignStore, refuseLog } from './originals.ts';
 
 export interface ReturnRequest {

@@ -1,7 +1,6 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { type Outcome, ok } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import type { BackupManifest } from './manifest.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
 import type { ArchiverAnswer, ArchiverOrders } from './run-archiver.ts';

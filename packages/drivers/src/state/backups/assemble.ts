@@ -1,12 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
+import { pinDirectory } from '@idunn/kernel/state-files';
 import type { StateStore } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import { makeDirectory } from '../../system/files.ts';
-import { pinDirectory } from '../../system/no-follow.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import type { BackupFile } from './directory.ts';
 import type { BackupFacts } from './manifest.ts';

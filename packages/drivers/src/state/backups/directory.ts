@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isErrno, messageOf } from '../../system/errors.ts';
+import { isErrno, messageOf } from '@idunn/kernel';
 import { namesIn } from '../../system/files.ts';
 import type { BackupManifest } from './manifest.ts';
 

@@ -1,6 +1,5 @@
 import type { RestorePort } from '@idunn/authority';
-import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { withWarnings } from './manifest.ts';

@@ -14,8 +14,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { LOSSES, OMISSIONS } from '../copy/findings.ts';
-import { asProgram, cipherText, PECULIAR } from '../copy/testing/databases.ts';
+import { LOSSES, OMISSIONS } from '@idunn/kernel/state-files';
+import { asProgram, cipherText, PECULIAR } from '@idunn/kernel/testing';
 import { readManifest } from './read-archive.ts';
 import { backupContext } from './testing/site.ts';
 import { describe } from './testing/trees.ts';

@@ -1,4 +1,4 @@
-export type { CopyContext } from '../../system/run-program.ts';
+export type { CopyContext } from '@idunn/kernel/helper';
 export { runCopier } from '../copy/run-copier.ts';
 export { CLAIM_FILE, syncDirectory } from '../sqlite-lease/claim-file.ts';
 export { assembleBackup } from './assemble.ts';

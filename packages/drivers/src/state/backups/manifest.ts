@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, type Digest } from '@idunn/kernel';
+import { LOSS_KINDS } from '@idunn/kernel/state-files';
 import { z } from 'zod';
-import { LOSS_KINDS } from '../copy/findings.ts';
 
 /** A backup is a gzipped tar file: first this entry, then the stores below `STATE`. */
 export const MANIFEST = 'backup.json';

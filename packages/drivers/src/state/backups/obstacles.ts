@@ -1,13 +1,12 @@
 import { accessSync, constants, readFileSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Refusal, refusal } from '@idunn/kernel';
-import { type StateContract } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
-import { pinDirectory } from '../../system/no-follow.ts';
+import { messageOf, type Refusal, refusal } from '@idunn/kernel';
+import { pinDirectory } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
-import { type BackupManifest } from './manifest.ts';
+import type { BackupManifest } from './manifest.ts';
 
 /** For the lease file, the owner claim, and what the service writes until it has stopped. */
 const MARGIN = { bytes: 1_048_576, entries: 16 } as const;

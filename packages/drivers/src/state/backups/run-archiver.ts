@@ -1,6 +1,6 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import type { StateContract } from '@idunn/release';
-import { type CopyContext, type Failed, runProgram } from '../../system/run-program.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { NewRow } from './unpack.ts';
 

@@ -1,9 +1,9 @@
 import { mkdir, readlink, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
-import type { CopyContext } from '../../system/run-program.ts';
 import { letPass } from '../../system/user/give.ts';
 
 /** The time limit for each of copying, packing and unpacking. */

@@ -14,15 +14,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type StateContract } from '@idunn/release';
-import { isErrno, messageOf } from '../../system/errors.ts';
+import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { openAnySchema } from '../copy/copy-database.ts';
 import { damageIn, RESERVE_BYTES } from '../copy/copy-state.ts';
-import { CopyFindings } from '../copy/findings.ts';
 import { writeSparse } from '../copy/sparse.ts';
-import { isEncrypted } from '../copy/sqlite-files.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW } from '../sqlite-lease/tables.ts';
 import { type ArchiveEntry, type BackupManifest, type EntryDetails, withWarnings } from './manifest.ts';
 import { readArchive } from './read-archive.ts';

@@ -1,8 +1,7 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { isErrno, messageOf } from '../../system/errors.ts';
 import type { BackupFile } from './directory.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';

@@ -2,10 +2,9 @@ import { constants, createReadStream, readFileSync, readlinkSync } from 'node:fs
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
 import { type Pack, pack } from 'tar-stream';
-import { pinDirectory } from '../../system/no-follow.ts';
 import { keptMode } from '../copy/copy-file.ts';
-import { pinSource } from '../copy/source-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';
 import {

@@ -10,8 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
-import { beside, pinSource, type SourceFile } from './source-file.ts';
-import { bytesAt, hasSideFile, isHot } from './sqlite-files.ts';
+import { beside, bytesAt, hasSideFile, isHot, pinSource, type SourceFile } from '@idunn/kernel/state-files';
 
 /** Retries for copying a rollback-mode database between two transactions: their number, and the pause below. */
 const CATCHES = 2_000;

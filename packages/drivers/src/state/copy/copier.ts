@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { isErrno, messageOf } from '../../system/errors.ts';
+import { isErrno, messageOf } from '@idunn/kernel';
 import { isSqliteError } from './copy-database.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyState } from './copy-state.ts';

@@ -1,10 +1,8 @@
 import { existsSync } from 'node:fs';
 import { backup, type DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '@idunn/kernel';
-import { openDatabase } from '../../system/no-follow.ts';
+import { isEncrypted, isLogged, openDatabase, type SourceFile } from '@idunn/kernel/state-files';
 import { catchLogged, catchRolledBack, staysOpen, tryLogged } from './catch-bytes.ts';
-import type { SourceFile } from './source-file.ts';
-import { isEncrypted, isLogged } from './sqlite-files.ts';
 
 /** Copy all pages in one step, so that one read transaction gives a consistent snapshot. */
 const ALL_PAGES = 2_147_483_647;

@@ -1,8 +1,7 @@
 import { chmodSync, constants, copyFileSync, lchownSync, lutimesSync, rmSync, type Stats } from 'node:fs';
+import { isDatabase, pinSource, type SourceFile } from '@idunn/kernel/state-files';
 import { stampOf } from './catch-bytes.ts';
-import { pinSource, type SourceFile } from './source-file.ts';
 import { copySparse, isSparse } from './sparse.ts';
-import { isDatabase } from './sqlite-files.ts';
 
 /** The limit on attempts to copy a file that keeps changing. */
 const ATTEMPTS = 3;

@@ -1,6 +1,6 @@
+import type { CopyFinding, LossKind, SourceFile } from '@idunn/kernel/state-files';
 import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
-import type { CopyFinding, LossKind } from './findings.ts';
 
 /** The copier's instructions, sent as one JSON text on stdin. */
 export interface CopyOrders {
@@ -42,3 +42,9 @@ export type CopyAnswer =
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
   /** `denied`: the copier's user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };
+
+export const sourceAt = (name: string, { as, owners = [] }: CopyOrders): SourceFile => ({
+  name,
+  isForeign: as === 'root',
+  owners,
+});

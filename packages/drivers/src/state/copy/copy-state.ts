@@ -1,15 +1,20 @@
 import { existsSync, lstatSync, mkdirSync, type Stats, statfsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { resultCodeOf } from '@idunn/kernel';
+import {
+  CopyFindings,
+  type CopyReport,
+  judgeDatabase,
+  newReport,
+  pinDirectory,
+  pinFile,
+  WARNINGS,
+} from '@idunn/kernel/state-files';
 import type { StateStore } from '@idunn/release';
-import { pinDirectory, pinFile } from '../../system/no-follow.ts';
 import { copyDatabase } from './copy-database.ts';
 import { makeLike, ownLike } from './copy-file.ts';
-import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
+import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';
 import { copyTree } from './copy-tree.ts';
-import { CopyFindings, type CopyReport, newReport, WARNINGS } from './findings.ts';
-import { judgeDatabase } from './judge.ts';
-import { sourceAt } from './source-file.ts';
 import { roomOf } from './sparse.ts';
 import { outermost } from './stores.ts';
 import { walk } from './walk.ts';

@@ -1,18 +1,26 @@
 import { isUtf8 } from 'node:buffer';
 import { existsSync, mkdirSync, readlinkSync, realpathSync, rmSync, type Stats, symlinkSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { resultCodeOf } from '@idunn/kernel';
+import { isErrno, messageOf, resultCodeOf } from '@idunn/kernel';
 import type { SyncPinned } from '@idunn/kernel/ownership';
-import { isErrno, messageOf } from '../../system/errors.ts';
-import { SIDE_FILES } from '../../system/no-follow.ts';
+import {
+  beside,
+  bytesAt,
+  type CopyReport,
+  hasSideFile,
+  isEncrypted,
+  isZeros,
+  judgeDatabase,
+  LOGS,
+  OMISSIONS,
+  SIDE_FILES,
+  type SourceFile,
+  serverOf,
+  WARNINGS,
+} from '@idunn/kernel/state-files';
 import { copyDatabase } from './copy-database.ts';
 import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
-import type { CopyOrders } from './copy-orders.ts';
-import { type CopyReport, OMISSIONS, WARNINGS } from './findings.ts';
-import { judgeDatabase } from './judge.ts';
-import { serverOf } from './servers.ts';
-import { beside, type SourceFile, sourceAt } from './source-file.ts';
-import { bytesAt, hasSideFile, isEncrypted, isZeros, LOGS } from './sqlite-files.ts';
+import { type CopyOrders, sourceAt } from './copy-orders.ts';
 import { about, type WalkedEntry, walk } from './walk.ts';
 
 /** The context for copying one file store. */

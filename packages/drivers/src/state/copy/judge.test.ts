@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { judgeDatabase } from './judge.ts';
-import { asProgram, cipherText, PECULIAR } from './testing/databases.ts';
+import { judgeDatabase } from '@idunn/kernel/state-files';
+import { asProgram, cipherText, PECULIAR } from '@idunn/kernel/testing';
 
 const PAGE = 4_096;
 /** Its tree is page 2, and its one record ends that page with a header of 2 bytes and a text of 4. */

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
+import { cipherText } from '@idunn/kernel/testing';
 import { copyDatabase } from './copy-database.ts';
 import { copySettled } from './copy-file.ts';
-import { cipherText } from './testing/databases.ts';
 
 /* A program that opens its WAL database for each request has a log only now and then. */
 

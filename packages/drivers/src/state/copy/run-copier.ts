@@ -1,4 +1,4 @@
-import { type CopyContext, runProgram } from '../../system/run-program.ts';
+import { type CopyContext, runProgram } from '@idunn/kernel/helper';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 
 const COPIER = new URL(import.meta.url.endsWith('.ts') ? './copier.ts' : './copier.js', import.meta.url);

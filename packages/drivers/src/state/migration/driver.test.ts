@@ -8,6 +8,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import type { MigrationGrant, MigrationPort } from '@idunn/authority';
 import { digestBytes, ok, refusal, refused, systemTimers } from '@idunn/kernel';
+import { asProgram, PECULIAR } from '@idunn/kernel/testing';
 import type { Plan, SealedRelease } from '@idunn/release';
 import { createSandboxFinder, type FindSandbox } from '../../runtime/process/rehearsal/sandbox.ts';
 import { http, RehearsalBench } from '../../runtime/process/rehearsal/testing/rehearsal-bench.ts';
@@ -16,7 +17,6 @@ import { codeOf, GROUPS, must, RELEASE } from '../../runtime/process/testing/ben
 import { findBubblewrap } from '../../system/sandbox/find.ts';
 import { listBackups } from '../backups/directory.ts';
 import { createBackupDriver } from '../backups/driver.ts';
-import { asProgram, PECULIAR } from '../copy/testing/databases.ts';
 import { createSqliteLease } from '../sqlite-lease/driver.ts';
 
 const SQL = `import { DatabaseSync } from 'node:sqlite';

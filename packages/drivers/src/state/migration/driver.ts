@@ -1,6 +1,5 @@
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
-import { absent, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { absent, messageOf, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import { closeState, openState } from '../../system/user/door.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';

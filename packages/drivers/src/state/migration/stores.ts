@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { MigrationGrant } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
 import { hasOwnUser, type StateContract } from '@idunn/release';
-import { SIDE_FILES } from '../../system/no-follow.ts';
-import type { CopyContext } from '../../system/run-program.ts';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
@@ -15,7 +15,7 @@ import { carry, stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
-import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
+import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { MigrationDeps } from './deps.ts';
 
 /** Why the state is not fenced at this epoch; `null` if the lease has this epoch and no holder. */

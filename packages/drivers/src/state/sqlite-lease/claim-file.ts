@@ -18,6 +18,7 @@ import {
   digestBytes,
   type Evidence,
   flushDirectory,
+  isErrno,
   ON_WINDOWS,
   type Outcome,
   ok,
@@ -27,10 +28,10 @@ import {
   seen,
   unknown,
 } from '@idunn/kernel';
+import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
-import { isErrno } from '../../system/errors.ts';
-import { leaseCarriers, OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 
 export const CLAIM_FILE = `${OWN_FILES}claim.json`;
 const LARGEST_CLAIM_BYTES = 65_536;

@@ -1,12 +1,11 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
-import { type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
+import { isThere, OWN_FILES, pinDirectory, RESTORED, RESTORING, SIDE_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
-import { pinDirectory, SIDE_FILES } from '../../system/no-follow.ts';
-import { LEASE_FILE, OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { LEASE_FILE } from '../../system/user/lease-carriers.ts';
 import { outermost } from '../copy/stores.ts';
 import { syncDirectory, writeOwnerClaim } from './claim-file.ts';
 import { forgetStores } from './marker-file.ts';
@@ -21,8 +20,6 @@ import { forgetStores } from './marker-file.ts';
  *   5. `id` becomes RESTORED, and RESTORING becomes INCOMING again, which the caller removes. The new state is whole.
  */
 export const INCOMING = `${OWN_FILES}incoming`;
-export const RESTORING = `${OWN_FILES}restoring`;
-export const RESTORED = `${OWN_FILES}restored`;
 
 export interface ExchangeRequest {
   readonly id: string;
@@ -36,8 +33,6 @@ export type FinishRequest = Pick<ExchangeRequest, 'id' | 'keepsOld'>;
 
 /** Called after each rename, so that tests can inject a crash. */
 export type AfterRename = () => void;
-
-export const isThere = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 
 export const isRestoring = ({ root }: StateContract): boolean => isThere(join(root, RESTORING));
 

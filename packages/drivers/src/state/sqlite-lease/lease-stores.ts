@@ -22,6 +22,7 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
+import { isBusy, isThere } from '@idunn/kernel/state-files';
 import type { StateContract, StateStore } from '@idunn/release';
 import { formerCarriers, leaseCarriers } from '../../system/user/lease-carriers.ts';
 import {
@@ -32,11 +33,11 @@ import {
   syncDirectory,
   writeOwnerClaim,
 } from './claim-file.ts';
-import { type ExchangeRequest, exchange, type FinishRequest, finishExchange, isThere } from './exchange.ts';
+import { type ExchangeRequest, exchange, type FinishRequest, finishExchange } from './exchange.ts';
 import { inspectState } from './inspect-state.ts';
 import { placeOf, type SwapPosition } from './place.ts';
 import { markState, StateLooks } from './state-marks.ts';
-import { isBusy, type LeaseConnection, type NextRow } from './store-connection.ts';
+import type { LeaseConnection, NextRow } from './store-connection.ts';
 import { createStoreFile, inspectRoot, type Owner } from './store-file.ts';
 import { WarmConnections } from './warm-connections.ts';
 import { writersOf } from './write-lock.ts';

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPlainFileSync } from '@idunn/kernel';
+import { OWN_FILES } from '@idunn/kernel/state-files';
 import { z } from 'zod';
-import { OWN_FILES } from '../../system/user/lease-carriers.ts';
 import { syncDirectory, writeDraft } from './claim-file.ts';
 
 export const MARKER_FILE = `${OWN_FILES}state.json`;

@@ -2,9 +2,19 @@ import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Marking, StateSight } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Evidence,
+  isErrno,
+  messageOf,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  unknown,
+} from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { isErrno, messageOf } from '../../system/errors.ts';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';

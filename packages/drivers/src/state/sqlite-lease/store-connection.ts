@@ -2,8 +2,8 @@ import { closeSync, fstatSync, fsyncSync, openSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import type { LeaseRow } from '@idunn/authority';
-import { type Digest, ON_WINDOWS, resultCodeOf } from '@idunn/kernel';
-import { openDatabase, pinDirectory, pinFile } from '../../system/no-follow.ts';
+import { type Digest, ON_WINDOWS } from '@idunn/kernel';
+import { openDatabase, pinDirectory, pinFile } from '@idunn/kernel/state-files';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW, READ_ROW, UPDATE_ROW, WRITE_NONCE } from './tables.ts';
 
 /** The new values of a row. */
@@ -128,10 +128,4 @@ export class LeaseConnection {
     this.#database.close();
     closeSync(this.#descriptor);
   }
-}
-
-/** Whether the error is SQLITE_BUSY (5) or SQLITE_LOCKED (6), including their extended codes. */
-export function isBusy(error: unknown): boolean {
-  const code = resultCodeOf(error);
-  return code === 5 || code === 6;
 }

@@ -16,8 +16,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
-import { pinDirectory } from '../../system/no-follow.ts';
-import { OWN_FILES } from '../../system/user/lease-carriers.ts';
+import { OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
 import { parseMounts, secondFace, unfitFileSystem } from './mounts.ts';
 
 /** The owner of a state root. Files that Idunn creates there get the same owner. */

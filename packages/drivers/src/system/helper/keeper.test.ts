@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
+import type { ControlLink } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
 import { type HelperHello, HelperKeeper } from './keeper.ts';
-import type { ControlLink } from './link.ts';
 
 interface Protocol {
   readonly asks: { readonly hello: object };

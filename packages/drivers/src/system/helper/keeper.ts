@@ -1,8 +1,7 @@
 import type { LinkPort, LinkStanding } from '@idunn/authority';
 import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { type HelperLaunch, startHelper } from '@idunn/kernel/helper';
+import { type ControlLink, type HelperLaunch, type HelperProtocol, startHelper } from '@idunn/kernel/helper';
 import type { Hung } from './hung.ts';
-import type { ControlLink, HelperProtocol } from './link.ts';
 
 /** The greeting that every helper sends. */
 export interface HelperHello {

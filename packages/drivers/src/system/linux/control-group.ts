@@ -1,7 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, watch, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { absent, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
-import { isErrno, messageOf } from '../errors.ts';
+import { absent, type Evidence, isErrno, messageOf, seen, type Timers, unknown } from '@idunn/kernel';
 
 /** A mounted control group hierarchy. */
 export interface Hierarchy {

@@ -1,6 +1,5 @@
-import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, isErrno, messageOf, seen, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { isErrno, messageOf } from '../errors.ts';
 import { hasOtherThreads, ownPidNamespace, readStat } from './proc.ts';
 
 /** The checking process's boot and pid namespace. Absence from /proc counts only if both match the process's. */

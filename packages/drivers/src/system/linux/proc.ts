@@ -1,7 +1,6 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import { isErrno, messageOf } from '../errors.ts';
+import { absent, type Evidence, isErrno, messageOf, seen, unknown } from '@idunn/kernel';
 
 /** The fields of /proc/PID/stat that Idunn uses. */
 export interface ProcessStat {

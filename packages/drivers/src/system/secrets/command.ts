@@ -11,11 +11,11 @@ import {
   windowsDirectory,
   withWindowsVariables,
 } from '@idunn/kernel';
+import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import type { CommandSecret } from '@idunn/release';
 import { windowsCommand } from '../batch-file.ts';
-import { onlyThese, withNothing } from '../descriptors.ts';
 
 const PATH = '/usr/local/bin:/usr/bin:/bin';
 

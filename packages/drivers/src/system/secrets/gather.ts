@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { readSecretFile } from '@idunn/kernel/ownership';
 import { bareLine } from '@idunn/kernel/text';
 import type { SecretGrant } from '@idunn/release';
 import { runSecretCommand } from './command.ts';
-import { readSecretFile } from './file.ts';
 import type { SecretValue } from './records.ts';
 import { notSet, type SecretStore } from './store.ts';
 

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { type Outcome, ok, type RecordKey, refusal, refused, replaceFile } from '@idunn/kernel';
-import { decryptFor, encryptFor } from './cipher.ts';
-import { readSecretFile } from './file.ts';
+import { decryptFor, encryptFor, type Outcome, ok, type RecordKey, refusal, refused, replaceFile } from '@idunn/kernel';
+import { readSecretFile } from '@idunn/kernel/ownership';
 
 const KEY_BYTES = 32;
 

@@ -1,8 +1,7 @@
 import { chmod, lstat, stat } from 'node:fs/promises';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
-import { messageOf } from '../errors.ts';
 import { limitAccess } from './access-list.ts';
 import { type StatePart, walkState } from './state-walk.ts';
 import { giveEntries, setOwner } from './tree.ts';

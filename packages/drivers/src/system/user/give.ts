@@ -1,6 +1,6 @@
 import { chmod, lstat } from 'node:fs/promises';
+import { isErrno } from '@idunn/kernel';
 import { pin, takeDirectory } from '@idunn/kernel/ownership';
-import { isErrno } from '../errors.ts';
 import { giveEntries, setOwner } from './tree.ts';
 import type { RunsAs } from './words.ts';
 

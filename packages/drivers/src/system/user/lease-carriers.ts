@@ -1,8 +1,6 @@
 import { join } from 'node:path';
+import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { StateContract, StateStore } from '@idunn/release';
-
-/** The prefix of Idunn's own files in a state root. No store may use it. */
-export const OWN_FILES = '.idunn-';
 
 /**
  * Idunn's own database for the lease row of a program that never checks it. It has no extension, so that a program does

@@ -1,8 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { PathTrust, type Pinned, pin } from '@idunn/kernel/ownership';
+import { SIDE_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
-import { SIDE_FILES } from '../no-follow.ts';
 import { LEASE_FILE } from './lease-carriers.ts';
 
 /** What SQLite keeps beside a database. */

@@ -1,6 +1,5 @@
 import { text } from 'node:stream/consumers';
-import { systemClock, systemTimers } from '@idunn/kernel';
-import { messageOf } from '../../system/errors.ts';
+import { messageOf, systemClock, systemTimers } from '@idunn/kernel';
 import type { CertificateOrder, OrderAnswer, OrderFault } from './model.ts';
 import { obtain } from './order.ts';
 import { OrderError } from './problems.ts';

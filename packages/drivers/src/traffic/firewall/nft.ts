@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { findProgram } from '../../system/sandbox/find.ts';
+import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DriverTrial } from '../../system/trial.ts';
 import { replaceTable } from './table.ts';
 

@@ -1,8 +1,7 @@
 import { createServer } from 'node:net';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
 import { placesOf, readPair, type Snapshot } from '@idunn/router';
-import { isErrno } from '../../system/errors.ts';
 import { nobodyListens } from '../proxies/listening.ts';
 
 /**

@@ -1,6 +1,5 @@
 import { connect } from 'node:net';
-import { type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
-import { isErrno } from '../../system/errors.ts';
+import { isErrno, type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
 
 const ANSWER_MS = 5_000;
 const RELOAD_MS = 12_000;

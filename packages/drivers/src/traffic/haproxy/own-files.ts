@@ -1,10 +1,9 @@
 import { lstatSync } from 'node:fs';
 import { rename, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
-import { messageOf } from '../../system/errors.ts';
 import { namesIn, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { isAsWritten, withHeading } from '../proxies/heading.ts';
 import { runProxy } from '../proxies/program.ts';

@@ -1,9 +1,19 @@
 import { join } from 'node:path';
 import type { CertificateState, RouteState, Staged } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Evidence,
+  messageOf,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  Turns,
+  unknown,
+} from '@idunn/kernel';
 import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
-import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { NGINX_HTTP, nginxCapabilities } from '../proxies/capabilities.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';

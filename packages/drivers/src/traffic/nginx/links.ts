@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readlinkSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isErrno } from '@idunn/kernel';
 import type { Snapshot } from '@idunn/router';
-import { isErrno } from '../../system/errors.ts';
 import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
 import type { NginxPlaces } from './places.ts';
 import { backendOf } from './words.ts';

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { isErrno } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 import { reachable } from '@idunn/router';
-import { isErrno } from '../../system/errors.ts';
 
 const CONNECT_MS = 2_000;
 

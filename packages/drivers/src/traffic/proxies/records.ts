@@ -2,7 +2,7 @@
 // pure functions, so a driver can validate the rendered configuration before it writes the records.
 import { dirname } from 'node:path';
 import type { CertificateState, RouteState, Staged } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import {
   decidePublish,
@@ -14,7 +14,6 @@ import {
   type StageRequest,
 } from '@idunn/router';
 import { z } from 'zod';
-import { messageOf } from '../../system/errors.ts';
 import { makeDirectory, readOwnIfThere } from '../../system/files.ts';
 
 export interface ProxyRoutes {

@@ -13,6 +13,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
+import { ControlLink, type HelperAnswer, outcomeOf } from '@idunn/kernel/helper';
 import {
   type Answers,
   type Ask,
@@ -27,7 +28,6 @@ import {
 } from '@idunn/router';
 import { hungAt } from '../../system/helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
-import { ControlLink, type HelperAnswer, outcomeOf } from '../../system/helper/link.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {

@@ -5,6 +5,8 @@ import {
   absent,
   type Clock,
   digestBytes,
+  isErrno,
+  messageOf,
   type Outcome,
   ok,
   refusal,
@@ -22,7 +24,6 @@ import {
   type StaticPlan,
   syncPath,
 } from '@idunn/release';
-import { isErrno, messageOf } from '../../system/errors.ts';
 import { removeEmpty } from '../../system/files.ts';
 import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';

@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { LinkPort } from '@idunn/authority';
 import { type Clock, type Outcome, ok, SMALL_HEAP, type Timers } from '@idunn/kernel';
-import { installedBuild } from '@idunn/kernel/helper';
+import { ControlLink, installedBuild, outcomeOf } from '@idunn/kernel/helper';
 import type { MemberProcess } from '@idunn/router';
 import { unlinkIfThere } from '../../system/files.ts';
 import { hungAt } from '../../system/helper/hung.ts';
 import { HelperKeeper } from '../../system/helper/keeper.ts';
-import { ControlLink, outcomeOf } from '../../system/helper/link.ts';
 import { identify, ownStandpoint } from '../../system/linux/identity.ts';
 import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
 

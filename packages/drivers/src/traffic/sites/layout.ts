@@ -1,8 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Digest } from '@idunn/kernel';
+import { type Digest, isErrno } from '@idunn/kernel';
 import type { SiteHeaders } from '@idunn/release';
-import { isErrno } from '../../system/errors.ts';
 
 /**
  * Idunn's two files in a release directory, beside the artifact. The driver writes them, and the file server reads

@@ -1,6 +1,5 @@
-import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import { readOwnIfThere } from '../../system/files.ts';
 
 /** A site whose route should serve from its link. */

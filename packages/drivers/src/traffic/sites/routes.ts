@@ -3,6 +3,7 @@ import {
   absent,
   digestJson,
   type Evidence,
+  messageOf,
   type Outcome,
   ok,
   refusal,
@@ -12,7 +13,6 @@ import {
   Turns,
 } from '@idunn/kernel';
 import type { RouteContract, StaticPlan } from '@idunn/release';
-import { messageOf } from '../../system/errors.ts';
 import type { FileServer } from './file-server.ts';
 import { isFileServer, OBSERVATION } from './protocol.ts';
 import { type RoutedSite, SiteRouteStore } from './route-store.ts';

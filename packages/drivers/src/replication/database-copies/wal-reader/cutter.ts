@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Clock } from '@idunn/kernel';
-import { isThere, RESTORING } from '../../../state/sqlite-lease/exchange.ts';
+import { isThere, RESTORING } from '@idunn/kernel/state-files';
 import { type Pages, writePiece } from '../piece.ts';
 import { allPages, changedPages, holds, type LogIndex, LogLost, readIndex } from './log.ts';
 import { OpenDatabase } from './open-database.ts';

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pause, SMALL_HEAP, type Timers } from '@idunn/kernel';
-import { startHelper } from '@idunn/kernel/helper';
-import { ControlLink, outcomeOf } from '../../../system/helper/link.ts';
+import { ControlLink, outcomeOf, startHelper } from '@idunn/kernel/helper';
 import { WAL_READER_VERSION, type WalReaderProtocol } from './protocol.ts';
 
 const MAIN = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url));

@@ -5,10 +5,9 @@
 import { closeSync, existsSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
-import { holdLock, listenPrivately, pause, refusal, systemClock, systemTimers, Turns } from '@idunn/kernel';
+import { holdLock, listenPrivately, messageOf, pause, refusal, systemClock, systemTimers, Turns } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
-import { isBusy } from '../../../state/sqlite-lease/store-connection.ts';
-import { messageOf } from '../../../system/errors.ts';
+import { isBusy } from '@idunn/kernel/state-files';
 import { readMarkRow, writeMarkRow } from './mark-row.ts';
 import { withConnection } from './open-database.ts';
 import { type HeldStore, WAL_READER_VERSION, type WalReaderProtocol } from './protocol.ts';

@@ -1,5 +1,5 @@
 import { pause, type Timers } from '@idunn/kernel';
-import { isBusy } from '../../../state/sqlite-lease/store-connection.ts';
+import { isBusy } from '@idunn/kernel/state-files';
 import type { Cutter } from './cutter.ts';
 import { readIndex } from './log.ts';
 import type { OpenDatabase } from './open-database.ts';

@@ -3,7 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { resultCodeOf, Turns } from '@idunn/kernel';
-import { openDatabase, pinDirectory, pinFile } from '../../../system/no-follow.ts';
+import { openDatabase, pinDirectory, pinFile } from '@idunn/kernel/state-files';
 import type { DatabaseFiles } from './log.ts';
 
 export interface DatabasePlace {

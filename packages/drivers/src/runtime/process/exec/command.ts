@@ -1,6 +1,5 @@
 import { basename, dirname, resolve } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { findProgram } from '../../../system/sandbox/find.ts';
+import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import { executedWords } from '../program-file.ts';

@@ -1,6 +1,5 @@
 import { constants } from 'node:os';
-import { type Outcome, ok } from '@idunn/kernel';
-import { isErrno } from '../../../system/errors.ts';
+import { isErrno, type Outcome, ok } from '@idunn/kernel';
 import { identify, vital } from '../../../system/linux/identity.ts';
 import type { ExecCause, ExecEnd, ExecOrders, Executing, RunningExec } from '../../supervisor/executing.ts';
 import type { ExecContext, StartedExec } from './start-exec.ts';

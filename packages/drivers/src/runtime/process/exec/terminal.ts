@@ -1,9 +1,8 @@
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { ReadStream } from 'node:tty';
-import type { Timers } from '@idunn/kernel';
+import { isErrno, type Timers } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import { isErrno } from '../../../system/errors.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { WindowSize } from '../../supervisor/executing.ts';
 import { giveDescriptor, type OpenedStreams } from './streams.ts';

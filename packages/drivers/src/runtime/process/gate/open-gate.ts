@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { ProcessHandle } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { messageOf } from '../../../system/errors.ts';
+import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { type Standpoint, vital } from '../../../system/linux/identity.ts';
 import { reach } from '../../channel/reach.ts';
 import type { ProcessFiles } from '../process-files.ts';

@@ -1,9 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { absent, digestJson, type Evidence, pause, seen, type Timers, unknown } from '@idunn/kernel';
+import {
+  absent,
+  digestJson,
+  type Evidence,
+  isErrno,
+  messageOf,
+  pause,
+  seen,
+  type Timers,
+  unknown,
+} from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
-import { isErrno, messageOf } from '../../../system/errors.ts';
 import { type Hierarchy, members, ownGroup } from '../../../system/linux/control-group.ts';
 import { identify, type Standpoint, vital } from '../../../system/linux/identity.ts';
 import { readArgv, readStat } from '../../../system/linux/proc.ts';

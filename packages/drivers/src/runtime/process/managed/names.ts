@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
+import { type Evidence, messageOf, type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
 import { type ManagerContract, writeDurably } from '@idunn/release';
-import { messageOf } from '../../../system/errors.ts';
 import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '../../../system/files.ts';
 import type { ManagedState, Managers, ProcessManager } from '../../supervisor/manager.ts';
 

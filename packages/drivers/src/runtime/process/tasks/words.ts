@@ -1,8 +1,7 @@
 import type { StateChange } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { type SealedRelease, sealedProgram } from '@idunn/release';
-import { messageOf } from '../../../system/errors.ts';
 import type { LaunchInput, LaunchWords } from '../../activations/launch-words.ts';
 import type { FileDigests } from '../file-digests.ts';
 

@@ -1,6 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { type Outcome, ok } from '@idunn/kernel';
-import { messageOf } from '../../../system/errors.ts';
+import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { Bind } from '../../supervisor/manager.ts';
 import { type ViewMount, viewMounts } from './mounts.ts';

@@ -2,8 +2,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { messageOf } from '../../../system/errors.ts';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { whyUnable } from '../../../system/sandbox/unable.ts';
 
 /** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */

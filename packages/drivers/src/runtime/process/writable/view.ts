@@ -1,10 +1,9 @@
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
+import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/store-file.ts';
-import { messageOf } from '../../../system/errors.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';

@@ -16,8 +16,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { asProgram, cipherText, PECULIAR } from '@idunn/kernel/testing';
 import * as fc from 'fast-check';
-import { asProgram, cipherText, PECULIAR } from '../../copy/testing/databases.ts';
 
 const ODD_NAMES = [
   'a',

@@ -3,9 +3,8 @@ import { accessSync, closeSync, constants, fstatSync, openSync, rmSync, writeSyn
 import { createServer, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Outcome, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
-import { messageOf } from '../../../system/errors.ts';
 import { MANIFEST } from '../layout.ts';
 import { ACTIVATION_PREFIX, type FileServerProtocol as Protocol } from '../protocol.ts';
 import { SiteListener } from './site.ts';

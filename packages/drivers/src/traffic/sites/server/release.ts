@@ -1,8 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Digest } from '@idunn/kernel';
+import { type Digest, isErrno } from '@idunn/kernel';
 import type { SiteHeaders } from '@idunn/release';
-import { isErrno } from '../../../system/errors.ts';
 import { isHashedByName } from '../hashed.ts';
 import { FLIP, type Flip, linkedBy, readFlip, readManifest, type SealedFiles, type SiteManifest } from '../layout.ts';
 import { matcherOf } from '../rules.ts';

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Clock } from '@idunn/kernel';
-import { messageOf } from '../../../system/errors.ts';
+import { type Clock, messageOf } from '@idunn/kernel';
 import { OBSERVATION } from '../protocol.ts';
 import { answer, say } from './answer.ts';
 import { choose } from './choose.ts';

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { LeaseConnection } from '../state/sqlite-lease/store-connection.ts';
-import { createStoreFile } from '../state/sqlite-lease/store-file.ts';
+import { LeaseConnection } from './store-connection.ts';
+import { createStoreFile } from './store-file.ts';
 
 for (const [what, made, refused] of [
   ['a link in the place of the store', 'ln -sf ../../other/db state/data/db', /not a regular file/],

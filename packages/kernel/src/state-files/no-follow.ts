@@ -1,9 +1,10 @@
-import { closeSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { closeSync, lstatSync, openSync, readlinkSync, readSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { ON_WINDOWS } from '@idunn/kernel';
-import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
+import { pinSync, type SyncPinned } from '../ownership/pin.ts';
+import { resultCodeOf } from '../store/sqlite/faults.ts';
+import { ON_WINDOWS } from '../system/platform.ts';
 
 /** Begins a rollback journal, and ends one that names a super-journal. */
 export const JOURNAL_MAGIC = Buffer.from('d9d505f920a163d7', 'hex');
@@ -29,6 +30,8 @@ export function pinDirectory(
   }
   return directory;
 }
+
+export const isThere = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 
 /** Pins a plain file; `null` when it is not there. */
 export function pinFile(name: string): SyncPinned | null {
@@ -76,4 +79,10 @@ function namesSuperJournal({ path, status }: SyncPinned): boolean {
   } finally {
     closeSync(descriptor);
   }
+}
+
+/** Whether the error is SQLITE_BUSY (5) or SQLITE_LOCKED (6), including their extended codes. */
+export function isBusy(error: unknown): boolean {
+  const code = resultCodeOf(error);
+  return code === 5 || code === 6;
 }

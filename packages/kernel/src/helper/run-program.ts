@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Timers } from '@idunn/kernel';
+import type { Timers } from '../clock.ts';
 
 /** The default timeout. */
 const LIMIT_MS = 600_000;

@@ -5,8 +5,8 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readLines, writeLine } from '@idunn/kernel/helper';
-import { FakeTime } from '@idunn/kernel/testing';
+import { FakeTime } from '../testing/fake-time.ts';
+import { readLines, writeLine } from './lines.ts';
 import { ControlLink } from './link.ts';
 
 test('I10: a helper that does not answer any more is lost, whatever its socket says', async (t) => {

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { ON_WINDOWS } from '@idunn/kernel';
+import { ON_WINDOWS } from '../system/platform.ts';
 
 const CLOSE_ON_EXEC = 0o2000000;
 

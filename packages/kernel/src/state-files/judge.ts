@@ -1,5 +1,5 @@
-import { type DatabaseVerdict, verdictOn } from '@idunn/kernel';
-import { openDatabase } from '../../system/no-follow.ts';
+import { type DatabaseVerdict, verdictOn } from '../system/sqlite-verdict.ts';
+import { openDatabase } from './no-follow.ts';
 import { isEncrypted } from './sqlite-files.ts';
 
 /**

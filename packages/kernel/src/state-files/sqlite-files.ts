@@ -1,7 +1,7 @@
 import { closeSync, lstatSync, openSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { SQLITE_HEADER } from '@idunn/kernel/ownership';
-import { JOURNAL_MAGIC, SIDE_FILES } from '../../system/no-follow.ts';
+import { SQLITE_HEADER } from '../ownership/sqlite-header.ts';
+import { JOURNAL_MAGIC, SIDE_FILES } from './no-follow.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 /* What a file is to SQLite, told by its bytes alone: opening it with SQLite could make or delete files beside it. */

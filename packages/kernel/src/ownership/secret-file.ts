@@ -1,9 +1,12 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { ON_WINDOWS, type Outcome, ok, refusal, refused, refuseLink } from '@idunn/kernel';
-import { PathTrust, sharedWith } from '@idunn/kernel/ownership';
-import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { isErrno } from '../errors.ts';
+import { type Outcome, ok, refusal, refused } from '../refusal.ts';
+import { ON_WINDOWS } from '../system/platform.ts';
+import { refuseLink } from '../system/windows-files.ts';
+import { SECRET_LIMIT_BYTES } from '../text/secret.ts';
+import { sharedWith } from './access-list.ts';
+import { PathTrust } from './trusted-path.ts';
 
 /**
  * Reads a file that no other user can read or replace. A refusal refers to it as `named` and never includes its

@@ -1,7 +1,6 @@
 import { readlinkSync } from 'node:fs';
-import type { SyncPinned } from '@idunn/kernel/ownership';
-import { pinFile } from '../../system/no-follow.ts';
-import type { CopyOrders } from './copy-orders.ts';
+import type { SyncPinned } from '../ownership/pin.ts';
+import { pinFile } from './no-follow.ts';
 
 /** A file of a live state. The program may replace it with anything at any time. */
 export interface SourceFile {
@@ -12,12 +11,6 @@ export interface SourceFile {
   /** That program's users. A hard link to one of their files is safe, because they can read it anyway. */
   readonly owners?: readonly number[];
 }
-
-export const sourceAt = (name: string, { as, owners = [] }: CopyOrders): SourceFile => ({
-  name,
-  isForeign: as === 'root',
-  owners,
-});
 
 /** A SQLite side file of this file. */
 export const beside = (file: SourceFile, ending: string): SourceFile => ({ ...file, name: `${file.name}${ending}` });

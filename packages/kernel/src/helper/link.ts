@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net';
-import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { readLines, writeLine } from '@idunn/kernel/helper';
-import { connectPrivately } from '@idunn/kernel/ownership';
+import type { Code } from '../catalogue/index.ts';
+import type { Timers } from '../clock.ts';
+import { connectPrivately } from '../ownership/pipe.ts';
+import { type Outcome, ok, type Refusal, refusal, refused } from '../refusal.ts';
+import { readLines, writeLine } from './lines.ts';
 
 export type HelperAnswer<T> =
   | { readonly kind: 'value'; readonly value: T }
