@@ -1,9 +1,9 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { createBucket, RACE_AT_INIT, type S3Bucket } from '@idunn/drivers/s3';
-import { type HeldRequest, ignoring, NO_MINIO, startMinio, startProxy } from '@idunn/drivers/testing';
 import { systemClock, systemTimers } from '@idunn/kernel';
 import { KEYS, type RegionRecord, readRecord, regionSchema, settleWrite } from '@idunn/region';
+import { createBucket, RACE_AT_INIT, type S3Bucket } from '@idunn/replication/s3';
+import { type HeldRequest, ignoring, NO_MINIO, startMinio, startProxy } from '@idunn/replication/testing';
 import { claim, type Proof, spread } from './lib/proof.ts';
 
 const WRITERS = 32;

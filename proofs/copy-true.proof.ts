@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { BlobBucket } from '@idunn/region';
 import {
   CopyingMachine,
   DatabaseCopier,
@@ -11,8 +12,7 @@ import {
   NO_MINIO,
   startMinio,
   until,
-} from '@idunn/drivers/testing';
-import type { BlobBucket } from '@idunn/region';
+} from '@idunn/replication/testing';
 import { tryLitestream } from './lib/copies/litestream.ts';
 import { Load, withDatabase } from './lib/copies/load.ts';
 import { type Claim, claim, type Proof, spread } from './lib/proof.ts';

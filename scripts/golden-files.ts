@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { must, mustSee } from '@idunn/authority/testing';
-import { createBucket } from '@idunn/drivers/s3';
+import { createBucket } from '@idunn/replication/s3';
 import { CREDENTIALS, type Host, makeSite } from '../tests/e2e/lib/region.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 

@@ -27,6 +27,7 @@ export const COVERED_BY = {
   readiness: 'observer dependencies bad profile',
   region: 'region bucket copy simulator',
   release: 'hostile sandbox prebuilt trust registry authorize settings verify',
+  replication: 'region bucket copy offsite',
   router: 'router routes wire parser protocols canary http http2 tls switch succession',
   schemas: 'deploy agent page',
   simulator: 'simulator',

@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createProcessDriver, createSqliteLease, openKeyring } from '@idunn/drivers';
-import { GOLDEN_APP, GOLDEN_RELEASES, given, goldenDirectory, until } from '@idunn/drivers/testing';
+import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { readReleaseRecord, releaseDirectory, type StateContract } from '@idunn/release';
+import { given, until } from '@idunn/replication/testing';
 import { openHome, readEnrolment } from './home.ts';
 import { linuxSystem } from './linux.ts';
 

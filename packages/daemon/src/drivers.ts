@@ -91,7 +91,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
 
   // Secrets and routes from a region's packages are read from disk, so a service can restart before the region is up.
   const packaged = async () =>
-    fleet.last.fleet.region === undefined ? null : (await import('./region/packages/packaged.ts')).packagedIn(context);
+    fleet.last.fleet.region === undefined ? null : (await import('@idunn/replication/packages')).packagedIn(context);
   const carried = async (secret: SecretGrant) => (await (await packaged())?.secret(secret)) ?? null;
   const secrets = { secretStore: context.secrets, home: machine.account.home, timers, carried };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });

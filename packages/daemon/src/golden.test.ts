@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { createSecretStore, runArchiver } from '@idunn/drivers';
-import { GOLDEN_APP, GOLDEN_RELEASES, given, goldenDirectory } from '@idunn/drivers/testing';
+import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import {
   type Digest,
   isDigest,
@@ -28,6 +28,7 @@ import {
   stagePaths,
   stagesDirectory,
 } from '@idunn/release';
+import { given } from '@idunn/replication/testing';
 import { pino } from 'pino';
 import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';

@@ -6,4 +6,4 @@ export {
   NO_LITESTREAM,
   NO_MINIO,
   startMinio,
-} from '@idunn/drivers/testing';
+} from '@idunn/replication/testing';

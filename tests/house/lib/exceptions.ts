@@ -15,6 +15,7 @@ const daemon = 'packages/daemon/src';
 const ladder = 'packages/ladder/src';
 const observer = 'packages/observer/src';
 const release = 'packages/release/src';
+const replication = 'packages/replication/src';
 const workload = 'packages/workload/src';
 const drivers = 'packages/drivers/src';
 
@@ -47,9 +48,9 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'keeps downloads, and where an upload goes on',
   },
   { path: `${release}/carry/archive.ts`, rule: 'write', because: 'unpacks builds that come from other machines' },
-  { path: `${daemon}/region/packages/files.ts`, rule: 'write', because: 'keeps what came with packages' },
+  { path: `${replication}/packages/files.ts`, rule: 'write', because: 'keeps what came with packages' },
   { path: `${daemon}/new-service/add.ts`, rule: 'write', because: 'makes the directories of a new service' },
-  { path: `${daemon}/region/key.ts`, rule: 'write', because: 'keeps and forgets the keys of a region' },
+  { path: `${replication}/packages/region-key.ts`, rule: 'write', because: 'keeps and forgets the keys of a region' },
   { path: `${daemon}/region/fleet-file.ts`, rule: 'write', because: 'writes [region] into fleet.toml' },
   { path: `${release}/carry/transfer.ts`, rule: 'write', because: 'receives builds from an agent or the daemon' },
   { path: `${release}/carry/shelf.ts`, rule: 'write', because: 'keeps builds that go from fleet to fleet' },
@@ -259,39 +260,39 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'write',
     because: 'gives a stage to the user of its steps',
   },
-  { path: `${drivers}/replication/copies/notes.ts`, rule: 'write', because: 'keeps the notes of copies' },
+  { path: `${replication}/copies/notes.ts`, rule: 'write', because: 'keeps the notes of copies' },
   {
-    path: `${drivers}/replication/copies/moving.ts`,
+    path: `${replication}/copies/moving.ts`,
     rule: 'write',
     because: 'renames stores into their place and out of it',
   },
-  { path: `${drivers}/replication/copies/moment.ts`, rule: 'write', because: 'names a restored database' },
-  { path: `${drivers}/replication/database-copies/piece.ts`, rule: 'write', because: 'writes pieces' },
-  { path: `${drivers}/replication/database-copies/restore.ts`, rule: 'write', because: 'restores a database' },
-  { path: `${drivers}/replication/database-copies/followed.ts`, rule: 'write', because: 'keeps a followed copy' },
+  { path: `${replication}/copies/moment.ts`, rule: 'write', because: 'names a restored database' },
+  { path: `${replication}/database-copies/piece.ts`, rule: 'write', because: 'writes pieces' },
+  { path: `${replication}/database-copies/restore.ts`, rule: 'write', because: 'restores a database' },
+  { path: `${replication}/database-copies/followed.ts`, rule: 'write', because: 'keeps a followed copy' },
   {
-    path: `${drivers}/replication/database-copies/upkeep.ts`,
+    path: `${replication}/database-copies/upkeep.ts`,
     rule: 'write',
     because: 'removes and keeps the files of a proof',
   },
   {
-    path: `${drivers}/replication/database-copies/driver.ts`,
+    path: `${replication}/database-copies/driver.ts`,
     rule: 'write',
     because: 'removes a copy that was compared',
   },
   {
-    path: `${drivers}/replication/database-copies/wal-reader/spool.ts`,
+    path: `${replication}/database-copies/wal-reader/spool.ts`,
     rule: 'write',
     because: 'removes pieces that are stored',
   },
   {
-    path: `${drivers}/replication/database-copies/wal-reader/main.ts`,
+    path: `${replication}/database-copies/wal-reader/main.ts`,
     rule: 'write',
     because: 'tells its starter that it serves',
   },
   { path: `${kernel}/helper/descriptors.ts`, rule: 'write', because: 'opens /dev/null' },
   {
-    path: `${drivers}/replication/file-copies/mirror.ts`,
+    path: `${replication}/file-copies/mirror.ts`,
     rule: 'write',
     because: 'makes the copies of stores of files',
   },

@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, SAMPLE_TARGET } from '@idunn/authority/testing';
 import { createBackupDriver, createSqliteLease } from '@idunn/drivers';
-import type { CopiesDriver } from '@idunn/drivers/copies';
-import { NO_MINIO, startMinio } from '@idunn/drivers/testing';
 import { ok, type RecordValue, refusal, refused, systemTimers } from '@idunn/kernel';
+import type { CopiesDriver } from '@idunn/replication/copies';
+import { NO_MINIO, startMinio } from '@idunn/replication/testing';
 import { PackageMachines } from '../testing/package-machines.ts';
 import { backUpMoment } from './from-region.ts';
 

@@ -2,15 +2,14 @@ import { join } from 'node:path';
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { RegionBackup } from '@idunn/client';
 import { assembleBackup, type BackupDriver, fileNameOf } from '@idunn/drivers';
-import type { CopiesDriver } from '@idunn/drivers/copies';
-import { type FetchedFiles, fetchFilesAt } from '@idunn/drivers/file-copies';
 import { prepareBackupDirectory } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
+import type { CopiesDriver } from '@idunn/replication/copies';
+import { type FetchedFiles, fetchFilesAt } from '@idunn/replication/file-copies';
+import { openManifest, PACKAGE_KEYS, required } from '@idunn/replication/packages';
 import type { DaemonContext } from '../context.ts';
-import { required } from '../region/packages/context.ts';
-import { openManifest, PACKAGE_KEYS } from '../region/packages/manifest.ts';
 import { servedLast } from '../verify/dossier.ts';
 import { backupSettings } from './settings.ts';
 

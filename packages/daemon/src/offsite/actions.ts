@@ -1,9 +1,9 @@
 // What needs the S3 client and age. A fleet without `[offsite]` never loads it.
 import { join } from 'node:path';
 import type { Offsite, OffsiteInitRequest } from '@idunn/client';
-import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/drivers/s3';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
+import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 import { changeFleetFile } from '../region/fleet-file.ts';
 import { withSection } from '../region/section.ts';

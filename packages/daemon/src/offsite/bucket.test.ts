@@ -5,8 +5,8 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { NO_MINIO, s3Error, startMinio, startProxy } from '@idunn/drivers/testing';
 import { type Outcome, ok } from '@idunn/kernel';
+import { NO_MINIO, s3Error, startMinio, startProxy } from '@idunn/replication/testing';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { OffsiteBucket } from './bucket.ts';
 

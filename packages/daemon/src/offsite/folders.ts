@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { machineIdentity } from '@idunn/drivers/machine-end';
 import { syncToDisk } from '@idunn/kernel';
+import { machineIdentity } from '@idunn/replication/machine-end';
 
 export interface Folders {
   /** Fleets of the same id may share a bucket, so this has a random part. It comes back with the fleet's backup. */

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { createRegionKey, writeCredentials, writeRegionKey } from '@idunn/replication/packages';
 import { act } from './actions.ts';
-import { createRegionKey, writeCredentials, writeRegionKey } from './key.ts';
 import type { MembershipSlot, RegionDeps } from './membership.ts';
 
 const FLEET = 'schema = "idunn.fleet/v1"\nid = "main"\n';

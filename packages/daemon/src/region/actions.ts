@@ -2,11 +2,11 @@ import { deleteRecords, type Requester, recordsOf, WHOLE_FLEET } from '@idunn/au
 import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
+import { forgetRegionKeys, noteLeft, readLeft } from '@idunn/replication/packages';
 import type { ApiReply } from '../api/serve.ts';
 import { backUpMoment } from '../backups/from-region.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
-import { forgetRegionKeys, noteLeft, readLeft } from './key.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
 import { withoutSection } from './section.ts';

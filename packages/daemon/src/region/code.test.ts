@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createRegionKey } from '@idunn/replication/packages';
 import { codeOf, type Invitation, readCode } from './code.ts';
-import { createRegionKey } from './key.ts';
 
 const invitation: Invitation = {
   name: 'fra',

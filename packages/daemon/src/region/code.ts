@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isRegionKey } from '@idunn/replication/packages';
 import { z } from 'zod';
-import { isRegionKey } from './key.ts';
 
 const PREFIX = 'idunn-region-1.';
 

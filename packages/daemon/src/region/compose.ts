@@ -1,18 +1,23 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
-import { createCopies, type ServiceStores } from '@idunn/drivers/copies';
-import { createFileCopies, startCleanUp } from '@idunn/drivers/file-copies';
-import { createBucket } from '@idunn/drivers/s3';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
-import { readRegionKey, routerKey } from './key.ts';
+import { createCopies, type ServiceStores } from '@idunn/replication/copies';
+import { createFileCopies, startCleanUp } from '@idunn/replication/file-copies';
+import {
+  createPackages,
+  type PackageService,
+  type RegionPackages,
+  readRegionKey,
+  routerKey,
+} from '@idunn/replication/packages';
+import { createBucket } from '@idunn/replication/s3';
 import { optionsOf, thisMachine } from './machine.ts';
+import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
-import { createPackages, type PackageService } from './packages.ts';
-import type { RegionPackages } from './packages-port.ts';
 import { answered, createServices } from './services.ts';
 import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { createTraffic } from './traffic.ts';
@@ -39,6 +44,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   const { router, routes, acme } = drivers.hosts.local.drivers.traffic;
   const packages: PackageService = createPackages({
     context,
+    records: memberRecords(context),
     drivers: { ...drivers, acme, router: router.driver },
     bucket,
     members: () => region.members(),

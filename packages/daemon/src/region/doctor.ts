@@ -1,8 +1,8 @@
 import { access, constants } from 'node:fs/promises';
 import type { DoctorCheck } from '@idunn/client';
-import { bucketPolicy, RACE_AT_START } from '@idunn/drivers/s3';
 import type { Refusal } from '@idunn/kernel';
 import type { Fleet, RegionSettings } from '@idunn/release';
+import { bucketPolicy, RACE_AT_START } from '@idunn/replication/s3';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });

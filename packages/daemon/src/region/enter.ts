@@ -2,21 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import type { RegionJoined, RegionRequest } from '@idunn/client';
-import {
-  type BucketSettings,
-  createBucket,
-  credentialsText,
-  parseBucketUrl,
-  parseCredentials,
-  RACE_AT_INIT,
-  readCredentialsFile,
-} from '@idunn/drivers/s3';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
-import type { DaemonContext } from '../context.ts';
-import { codeOf, readCode } from './code.ts';
-import { changeFleetFile } from './fleet-file.ts';
 import {
   createRegionKey,
   credentialsFileIn,
@@ -25,7 +13,19 @@ import {
   readRegionKey,
   writeCredentials,
   writeRegionKey,
-} from './key.ts';
+} from '@idunn/replication/packages';
+import {
+  type BucketSettings,
+  createBucket,
+  credentialsText,
+  parseBucketUrl,
+  parseCredentials,
+  RACE_AT_INIT,
+  readCredentialsFile,
+} from '@idunn/replication/s3';
+import type { DaemonContext } from '../context.ts';
+import { codeOf, readCode } from './code.ts';
+import { changeFleetFile } from './fleet-file.ts';
 import { withSection } from './section.ts';
 import { applicantOf, bucketSettings } from './settings.ts';
 

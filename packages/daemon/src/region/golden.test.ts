@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { mustSee } from '@idunn/authority/testing';
 import { openKeyring } from '@idunn/drivers';
-import { CopyingMachine, GOLDEN_APP, GOLDEN_RELEASES, given, goldenDirectory } from '@idunn/drivers/testing';
+import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { absent, type Shape, seen } from '@idunn/kernel';
 import {
   type BlobBucket,
@@ -20,11 +20,10 @@ import {
   regionSchema,
 } from '@idunn/region';
 import { releaseDirectory } from '@idunn/release';
+import { PACKAGE_KEYS } from '@idunn/replication/packages';
+import { CopyingMachine, fetchManifest, given, importSecrets } from '@idunn/replication/testing';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from '../testing/golden.ts';
 import { PackageMachines } from '../testing/package-machines.ts';
-import { fetchManifest } from './packages/fetch.ts';
-import { PACKAGE_KEYS } from './packages/manifest.ts';
-import { importSecrets } from './packages/secrets.ts';
 
 /** Serves the objects that a release left in its bucket. */
 function bucketOf(release: string): BlobBucket {

@@ -1,12 +1,12 @@
 import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
-import { awsEc2End, programEnd, programScale } from '@idunn/drivers/machine-end';
 import type { Applicant, Claim, RegionOptions, ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
+import { awsEc2End, programEnd, programScale } from '@idunn/replication/machine-end';
+import { lacking } from '@idunn/replication/packages';
 import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { RegionDeps } from './membership.ts';
-import { lacking } from './packages.ts';
 import { metadataOf } from './settings.ts';
 
 export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[]): ThisMachine {

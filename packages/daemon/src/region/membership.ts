@@ -1,13 +1,13 @@
 import type { EngineApi } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer, RegionEventAnswer } from '@idunn/client';
-import type { CopiesDriver } from '@idunn/drivers/copies';
-import type { S3Bucket } from '@idunn/drivers/s3';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
+import type { CopiesDriver } from '@idunn/replication/copies';
+import type { PackageService } from '@idunn/replication/packages';
+import type { S3Bucket } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { PackageService } from './packages.ts';
 import type { RegionTraffic } from './traffic.ts';
 
 export interface RegionDeps {

@@ -6,15 +6,12 @@ import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { must, mustSee } from '@idunn/authority/testing';
-import { NO_MINIO, startMinio } from '@idunn/drivers/testing';
 import { digestBytes, type Outcome, type Refusal, unknown } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import { auditInThread, releaseDirectory } from '@idunn/release';
+import { createPackages, lacking, packagedIn, readRegionKey } from '@idunn/replication/packages';
+import { cleanBucket, NO_MINIO, startMinio } from '@idunn/replication/testing';
 import { bindingFor, LARGE, type PackageMachine, PackageMachines, put, setToken } from '../testing/package-machines.ts';
-import { readRegionKey } from './key.ts';
-import { cleanBucket } from './packages/collect.ts';
-import { packagedIn } from './packages/packaged.ts';
-import { createPackages, lacking } from './packages.ts';
 
 const options = { skip: NO_MINIO };
 const minio = NO_MINIO ? null : await startMinio({ after });

@@ -1,9 +1,10 @@
 // Derives the settings of the region's components on this machine.
-import { ec2Identity, machineIdentity } from '@idunn/drivers/machine-end';
-import type { BucketSettings } from '@idunn/drivers/s3';
+
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Applicant } from '@idunn/region';
 import type { BucketAccess, RegionSettings } from '@idunn/release';
+import { ec2Identity, machineIdentity } from '@idunn/replication/machine-end';
+import type { BucketSettings } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 
 /** How long copiers that are stopped permanently may take to upload their remaining data. */

@@ -1,7 +1,7 @@
 import { WHOLE_FLEET } from '@idunn/authority';
-import { RACE_AT_START, type S3Bucket } from '@idunn/drivers/s3';
 import type { Refusal, Timers } from '@idunn/kernel';
 import type { BlobBucket, Trouble } from '@idunn/region';
+import { RACE_AT_START, type S3Bucket } from '@idunn/replication/s3';
 import type { RegionTraffic } from './traffic.ts';
 
 const LOOK_EVERY_MS = 5_000;

@@ -27,13 +27,18 @@ import {
   stagePaths,
   stagesDirectory,
 } from '@idunn/release';
+import {
+  createPackages,
+  createRegionKey,
+  type PackageService,
+  type PackagesOptions,
+  packagedIn,
+  writeRegionKey,
+} from '@idunn/replication/packages';
 import { pino } from 'pino';
 import { type DaemonContext, openDaemonContext } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { createRegionKey, writeRegionKey } from '../region/key.ts';
-import type { PackagesOptions } from '../region/packages/context.ts';
-import { packagedIn } from '../region/packages/packaged.ts';
-import { createPackages, type PackageService } from '../region/packages.ts';
+import { memberRecords } from '../region/member-records.ts';
 
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "shop"
@@ -196,6 +201,7 @@ export class PackageMachines {
     const sources = { secretStore: context.secrets, timers: machine.timers };
     const options: PackagesOptions = {
       context,
+      records: memberRecords(context),
       bucket: this.#bucket,
       members: () => this.members,
       claims: () => this.claims,

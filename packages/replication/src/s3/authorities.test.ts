@@ -4,10 +4,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { certificates } from '../../build/git/testing/https-origin.ts';
 import { createBucket } from './bucket.ts';
+
+const certificates = join(import.meta.dirname, '../../../release/src/testing/fixtures/localhost.cert.pem');
 
 test('a store with a private authority is trusted by ca_file, or by the machine’s own certificates', async (t) => {
   const key = readFileSync(certificates.replace('.cert.pem', '.key.pem'));

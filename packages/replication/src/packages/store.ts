@@ -1,6 +1,5 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
-import { readServicePlan } from '../../records.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
@@ -33,12 +32,12 @@ export async function storePackage(
 
 /** Creates, signs and stores the manifest of a local release. */
 async function describe(
-  { context, drivers }: PackagesOptions,
+  { context, records, drivers }: PackagesOptions,
   service: string,
   ref: SealedRef,
 ): Promise<Outcome<HeldPackage>> {
   const { directories, authority, machine } = context;
-  const plan = await readServicePlan(context.store, ref.plan);
+  const plan = await records.plan(ref.plan);
   const release = await (await drivers.mover()).record(ref.release);
   if (plan === null || release === null) {
     return refused(refusal('release-missing', `The release ${ref.release} of ${service} is not on this machine.`));

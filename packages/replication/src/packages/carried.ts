@@ -1,7 +1,7 @@
 import { type Digest, decryptFor, digestJson, encryptFor } from '@idunn/kernel';
 import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
-import { derivedKey, type RegionKey, readRegionKeys } from '../key.ts';
 import { filesOf, keepText, readText } from './files.ts';
+import { derivedKey, type RegionKey, readRegionKeys } from './region-key.ts';
 
 /**
  * The secrets and certificates that a service needs in addition to its package. Only the region may read them, and only

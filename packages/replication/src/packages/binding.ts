@@ -1,19 +1,18 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BindingDocument, parseBinding, rebasedText } from '@idunn/release';
-import type { DaemonContext } from '../../context.ts';
-import { admitBindings } from '../../fleet/admit-bindings.ts';
-import { admittedDossier } from '../../verify/dossier.ts';
+import type { PackagesOptions } from './context.ts';
 import { keepText, readText } from './files.ts';
 import { changeInventory, readInventory, withBinding } from './inventory.ts';
 import type { PackageManifest } from './manifest.ts';
+import type { MemberContext } from './member.ts';
 
 /**
  * A package's binding, with its paths adapted to this machine. Refuses if a local service outside the region has the
  * same name.
  */
 export async function arrivingBinding(
-  context: DaemonContext,
+  { context, records }: PackagesOptions,
   manifest: PackageManifest,
 ): Promise<Outcome<BindingDocument>> {
   const { fleet } = context.fleet.last;
@@ -21,7 +20,7 @@ export async function arrivingBinding(
   const own = fleet.bindings.get(target);
   const file = own?.document.file ?? join(fleet.root, 'bindings', `${target}.toml`);
   const conflict = (reason: string): Outcome<never> => refused(refusal('binding-conflict', reason));
-  const running = await admittedDossier(context.store, target);
+  const running = await records.admitted(target);
   if (running !== null && running.plan.region === undefined) {
     return conflict(`This machine runs a ${target} that is no service of the region.`);
   }
@@ -37,14 +36,15 @@ export async function arrivingBinding(
  * package: an undeployed edit must not block a failover.
  */
 export async function placeBinding(
-  context: DaemonContext,
+  options: PackagesOptions,
   manifest: PackageManifest,
   when: 'if-missing' | 'if-unedited',
 ): Promise<Outcome<'placed' | 'kept'>> {
+  const { context, records } = options;
   const { target } = manifest.plan;
   const { state } = context.directories;
   await context.fleet.read();
-  const bound = await arrivingBinding(context, manifest);
+  const bound = await arrivingBinding(options, manifest);
   if (!bound.ok) return bound;
   const { document, digest } = bound.value;
   const isThere = (await readText(document.file)) !== null;
@@ -53,12 +53,12 @@ export async function placeBinding(
   if (await keepText(document.file, document.text, 'public')) {
     context.log.info({ part: 'packages', target }, `wrote ${document.file} from a package`);
   }
-  const admitted = await admitBindings(context);
+  const admitted = await records.admitBindings();
   return admitted.ok ? ok('placed') : admitted;
 }
 
 /** True if the binding, as last read, matches no package. An invalid binding matches none. */
-export async function isEdited({ fleet, directories }: DaemonContext, target: string): Promise<boolean> {
+export async function isEdited({ fleet, directories }: MemberContext, target: string): Promise<boolean> {
   const own = fleet.last.fleet.bindings.get(target);
   return own === undefined || !(await readInventory(directories.state, target)).bindings.includes(own.digest);
 }

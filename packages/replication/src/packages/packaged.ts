@@ -1,9 +1,9 @@
 import type { Digest } from '@idunn/kernel';
 import { boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
-import type { DaemonContext } from '../../context.ts';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
+import type { MemberContext } from './member.ts';
 
 /** Queries that drivers make about the packages on this machine's disk. They need no bucket. */
 export interface PackagedFacts {
@@ -25,7 +25,7 @@ export async function isNewer(file: string, { receivedMs }: Carried): Promise<bo
 export function packagedIn({
   fleet,
   directories: { state },
-}: Pick<DaemonContext, 'fleet' | 'directories'>): PackagedFacts {
+}: Pick<MemberContext, 'fleet' | 'directories'>): PackagedFacts {
   const { root, bindings } = fleet.last.fleet;
   const received = async (service: string): Promise<Carried | null> => {
     const carried = await readCarried(state, service);

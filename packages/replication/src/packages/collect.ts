@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { listRecords, readRecord } from '../../records.ts';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
@@ -21,9 +20,7 @@ export async function collectPackages(options: PackagesOptions, service: string,
   const gone: HeldPackage[] = [];
   if (old.length > 0) {
     const mover = await options.drivers.mover();
-    const run = new Set(
-      (await listRecords(options.context.store, 'incarnation', service)).map(({ release }) => release.release),
-    );
+    const run = new Set(await options.records.releasesRun(service));
     for (const one of old) {
       for (const release of one.releases) if (!run.has(release)) await mover.discard(release);
       const records = await Promise.all(one.releases.map((release) => mover.record(release)));
@@ -76,7 +73,7 @@ export async function forgetService(options: PackagesOptions, service: string): 
   if (!removed.ok) return removed;
   await collectPackages(options, service, 0);
   const bound = (await context.fleet.read()).fleet.bindings.get(service);
-  const isStandby = !isHome(options, service) && (await readRecord(context.store, 'target', service)) === null;
+  const isStandby = !isHome(options, service) && !(await options.records.hasTarget(service));
   if (isStandby && bound !== undefined && !(await isEdited(context, service))) {
     await context.secrets.removeAll(service, { actor: 'region', tenant: 'local' });
     await removeTree(bound.document.file);

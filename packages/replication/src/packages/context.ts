@@ -1,16 +1,12 @@
-import type { AcmeDriver, RouterDriver } from '@idunn/drivers';
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket, Claim, RegionMember } from '@idunn/region';
-import type { DaemonContext } from '../../context.ts';
-import type { Drivers } from '../../drivers.ts';
 import { NotKept } from './files.ts';
+import type { MemberContext, MemberDrivers, MemberRecords } from './member.ts';
 
 export interface PackagesOptions {
-  readonly context: DaemonContext;
-  readonly drivers: Pick<Drivers, 'mover' | 'readSecret'> & {
-    readonly acme: Pick<AcmeDriver, 'text' | 'take'>;
-    readonly router: Pick<RouterDriver, 'reloadCertificates'>;
-  };
+  readonly context: MemberContext;
+  readonly records: MemberRecords;
+  readonly drivers: MemberDrivers;
   readonly bucket: BlobBucket;
   /** The members as last read. */
   readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];

@@ -1,5 +1,4 @@
 import { boundSecrets, type Plan, type SecretGrant, withCommandSecrets } from '@idunn/release';
-import { admittedDossier } from '../../verify/dossier.ts';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
 import type { PackagesOptions } from './context.ts';
@@ -21,14 +20,14 @@ export async function gatherBundle(
   const { context, drivers } = options;
   const { root, bindings } = context.fleet.last.fleet;
   const { held } = await readInventory(context.directories.state, service);
-  const admitted = await admittedDossier(context.store, service);
+  const admitted = await options.records.admitted(service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is Plan => plan !== undefined);
   const binding = bindings.get(service)?.binding;
   const grants = withCommandSecrets([
     ...plans.flatMap(({ launch }) => launch.secrets),
     ...(binding?.region === undefined ? [] : boundSecrets(binding)),
   ]);
-  const activation = admitted?.body?.document.activation;
+  const activation = admitted?.activation;
   const given = activation === undefined ? null : await context.secrets.given.of(activation);
   const isIn = (plan: Plan | undefined, secret: SecretGrant): boolean =>
     plan?.launch.secrets.some((one) => sourceId(one, root) === sourceId(secret, root)) === true;

@@ -1,5 +1,5 @@
-import { type RegionKey, readRegionKey } from '../key.ts';
 import type { PackagesOptions } from './context.ts';
+import { type RegionKey, readRegionKey } from './region-key.ts';
 import { takeNewKey } from './rekey.ts';
 
 /**

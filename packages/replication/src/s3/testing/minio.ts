@@ -11,7 +11,7 @@ import { type BucketKey, credentialsText } from '../credentials.ts';
 import type { BucketSettings } from '../settings.ts';
 
 /** Where `npm run verify` and `npm run proof` install the two programs. */
-const INSTALLED = join(import.meta.dirname, '../../../../../../node_modules/.cache/region-tools/bin');
+const INSTALLED = join(import.meta.dirname, '../../../../../node_modules/.cache/region-tools/bin');
 const PLACES = [process.env['IDUNN_REGION_TOOLS'] ?? [], INSTALLED, process.env['PATH']?.split(delimiter) ?? []].flat();
 const find = (name: string): string => PLACES.map((place) => join(place, name)).find((file) => existsSync(file)) ?? '';
 const missing = (name: string): string =>

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { accountOf, groupOf, type Plan } from '@idunn/release';
-import type { Logger } from 'pino';
+import type { MemberContext } from './member.ts';
 
 const SYSTEM_PROGRAMS = '/usr/sbin:/usr/bin:/sbin:/bin';
 const LIMIT_MS = 30_000;
@@ -36,7 +36,7 @@ function accountsOf({ launch: { identity }, state }: Plan): readonly Wanted[] {
 }
 
 /** Creates the users and groups of a plan that this machine lacks. Only root can. */
-export async function makeAccounts(plan: Plan, log: Logger): Promise<Outcome<'there'>> {
+export async function makeAccounts(plan: Plan, log: MemberContext['log']): Promise<Outcome<'there'>> {
   for (const { find, argv } of accountsOf(plan)) {
     const [program, ...words] = argv;
     const name = words.at(-1) ?? '';

@@ -1,7 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasOwnUser, type Plan, rebasedPlan, type SealedRelease } from '@idunn/release';
-import { readRecord } from '../../records.ts';
-import type { LocalPackage } from '../packages-port.ts';
 import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
 import { isHome, type PackagesOptions, required } from './context.ts';
@@ -9,6 +7,7 @@ import { fetchManifest, keptManifest } from './fetch.ts';
 import { makeStateRoot } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst } from './inventory.ts';
 import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
+import type { LocalPackage } from './port.ts';
 
 /** Makes a package runnable on this machine. Every step is repeatable, and `isWhole` is set in the inventory last. */
 export async function installPackage(
@@ -16,8 +15,7 @@ export async function installPackage(
   service: string,
   release: Digest,
 ): Promise<Outcome<LocalPackage>> {
-  const { context } = options;
-  const { state } = context.directories;
+  const { state } = options.context.directories;
   const { held } = await readInventory(state, service);
   const known = held.find((one) => one.package === release);
   const mover = await options.drivers.mover();
@@ -27,7 +25,7 @@ export async function installPackage(
       // The home has gone back to earlier settings. The home keeps its own binding file. On other machines, a failed
       // update of that file does not block the start.
       const earlier = isHome(options, service) ? null : await keptManifest(state, service, release);
-      if (earlier !== null) await placeBinding(context, earlier, 'if-unedited');
+      if (earlier !== null) await placeBinding(options, earlier, 'if-unedited');
       await changeInventory(state, service, (inventory) => withFirst(inventory, known));
     }
     return ok({ plan: known.plan, release: present });
@@ -44,19 +42,20 @@ export async function installPackage(
   };
   const sealed = await seal(options, manifest.value, plan.value, present, (digest) => note(digest, false));
   if (!sealed.ok) return sealed;
-  const placed = await placeBinding(context, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
+  const placed = await placeBinding(options, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
   if (!placed.ok) return placed;
   await note(sealed.value.release, true);
   return ok({ plan: plan.value, release: sealed.value });
 }
 
 /** Plans for this machine, and runs every check that can refuse before the build is fetched (F1). */
-async function planHere({ context, drivers }: PackagesOptions, manifest: PackageManifest): Promise<Outcome<Plan>> {
+async function planHere(options: PackagesOptions, manifest: PackageManifest): Promise<Outcome<Plan>> {
+  const { context, records, drivers } = options;
   const { target } = manifest.plan;
   const barred = whyForeign(manifest, context.machine.user.uid);
   if (barred !== null) return barred;
   const { fleet } = await context.fleet.read();
-  const bound = await arrivingBinding(context, manifest);
+  const bound = await arrivingBinding(options, manifest);
   if (!bound.ok) return bound;
   const theirs = { ...rebasedPlan(manifest.plan, manifest.fleetRoot, fleet.root), bindingDigest: bound.value.digest };
   const accounts = context.machine.user.uid === 0 ? await makeAccounts(theirs, context.log) : ok('there');
@@ -66,7 +65,7 @@ async function planHere({ context, drivers }: PackagesOptions, manifest: Package
   const plan = await (await drivers.mover()).relocate(theirs, bound.value);
   if (!plan.ok || plan.value.state === null) return plan;
   // F20: if the service has been here before, do not create the state root. It may be on a disk that is not mounted.
-  if ((await readRecord(context.store, 'target', target)) !== null) return plan;
+  if (await records.hasTarget(target)) return plan;
   const { root } = plan.value.state;
   return makeStateRoot(root).then(
     () => plan,

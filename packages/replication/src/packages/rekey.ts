@@ -11,9 +11,9 @@ import {
   verifyEnvelope,
 } from '@idunn/kernel';
 import { z } from 'zod';
-import { createRegionKey, type RegionKey, readRegionKeys, writeRegionKey } from '../key.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { type PackagesOptions, required, unreachable } from './context.ts';
+import { createRegionKey, type RegionKey, readRegionKeys, writeRegionKey } from './region-key.ts';
 
 /**
  * The object key of a key change. It cannot collide with a service name. It is under the secrets prefix, so that one

@@ -158,7 +158,7 @@ export class PackageKeeper {
     const last = (await readInventory(context.directories.state, service)).held.find(({ isWhole }) => isWhole);
     const manifest = last === undefined ? null : await keptManifest(context.directories.state, service, last.package);
     if (manifest === null || isHome(this.#options, service)) return ok(null);
-    const placed = await placeBinding(context, manifest, 'if-missing');
+    const placed = await placeBinding(this.#options, manifest, 'if-missing');
     const file = context.fleet.last.fleet.bindings.get(service)?.document.file ?? `The binding of ${service}`;
     if (!placed.ok || !(await isEdited(context, service))) return placed;
     return refused(refusal('binding-differs', `${file} is in no package of ${service}, so it is not replaced.`));

@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { admittedOf } from '../../verify/dossier.ts';
-import { readRegionKey, readRegionKeys } from '../key.ts';
 import { type Carried, keepCarried, openBundle, readCarried, SECRETS_PREFIX, sealBundle } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
 import { gatherBundle } from './gather.ts';
 import type { HeldPackage } from './inventory.ts';
+import { readRegionKey, readRegionKeys } from './region-key.ts';
 import { takeNewKey } from './rekey.ts';
 
 /**
@@ -95,7 +94,7 @@ export async function publishSecrets(
   if ((there?.bundle?.stamp ?? 0) > stamp) return ok('published');
   // Only a machine that runs the service may replace a bundle that it cannot decrypt, because only it has all the
   // contents.
-  if (there?.bundle === null && next === null && (await admittedOf(options.context.store, service)) === null) {
+  if (there?.bundle === null && next === null && (await options.records.admitted(service)) === null) {
     return unopened(service);
   }
   // Without a claim, the bundle is left over from a removed service or a failed first deployment.

@@ -1,0 +1,2 @@
+// Released as `@idunn/drivers/copies`.
+export * from '@idunn/replication/copies';

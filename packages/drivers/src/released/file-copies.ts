@@ -1,0 +1,2 @@
+// Released as `@idunn/drivers/file-copies`.
+export * from '@idunn/replication/file-copies';

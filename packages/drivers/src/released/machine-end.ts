@@ -1,0 +1,2 @@
+// Released as `@idunn/drivers/machine-end`.
+export * from '@idunn/replication/machine-end';

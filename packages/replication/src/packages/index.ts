@@ -1,0 +1,7 @@
+export { type PackagesOptions, required } from './context.ts';
+export { openManifest, PACKAGE_KEYS } from './manifest.ts';
+export type { MemberRecords } from './member.ts';
+export { packagedIn } from './packaged.ts';
+export { createPackages, lacking, type PackageService } from './packages.ts';
+export type { RegionPackages } from './port.ts';
+export * from './region-key.ts';

@@ -1,0 +1,53 @@
+import type { Clock, Digest, KeyFile, Outcome, Timers } from '@idunn/kernel';
+import type { Directories, Fleet, Plan, ReleaseMover, SecretGrant } from '@idunn/release';
+
+// What packages need of the daemon on a member of a region.
+
+type FleetReading = { readonly fleet: Fleet };
+type SecretValues = readonly { readonly name: string; readonly bytes: Buffer }[];
+type Requester = { readonly actor: string; readonly tenant: string; readonly reason?: string };
+
+export interface MemberContext {
+  readonly machine: {
+    readonly user: { readonly name: string; readonly uid: number };
+    readonly clock: Clock;
+    readonly timers: Timers;
+  };
+  readonly fleet: {
+    readonly last: FleetReading;
+    read(): Promise<FleetReading>;
+    /** Refuses if `fleet.toml` or the service's binding has a fault. */
+    readFor(service: string): Promise<Outcome<FleetReading>>;
+  };
+  readonly directories: Directories;
+  /** The machine's own key. */
+  readonly authority: KeyFile;
+  /** The signing keys of the services. `admit` creates a missing one. */
+  readonly keyring: { admit(service: string): Promise<Outcome<KeyFile>>; remove(service: string): Promise<void> };
+  readonly secrets: {
+    set(service: string, values: SecretValues, by: Requester): Promise<Outcome<unknown>>;
+    removeAll(service: string, by: Requester): Promise<unknown>;
+    /** The values with which an activation started. */
+    readonly given: { of(activation: string): Promise<Outcome<SecretValues>> };
+  };
+  readonly log: Readonly<Record<'info' | 'error', (fields: object, message: string) => void>>;
+}
+
+export interface MemberRecords {
+  hasTarget(service: string): Promise<boolean>;
+  /** What the daemon has admitted for the service, or `null`. */
+  admitted(service: string): Promise<{ readonly plan: Plan; readonly activation: string | undefined } | null>;
+  plan(digest: Digest): Promise<Plan | null>;
+  /** The releases that have run on this machine, and still have a record. */
+  releasesRun(service: string): Promise<readonly Digest[]>;
+  /** Makes the daemon read and accept the binding files. */
+  admitBindings(): Promise<Outcome<unknown>>;
+}
+
+export interface MemberDrivers {
+  readonly mover: () => Promise<ReleaseMover>;
+  readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
+  /** Reads and stores the certificate of a name, in PEM. `take` returns whether it replaced the stored one. */
+  readonly acme: { text(name: string): Promise<string | null>; take(name: string, pem: string): Promise<boolean> };
+  readonly router: { reloadCertificates(): Promise<Outcome<'reloaded'>> };
+}
