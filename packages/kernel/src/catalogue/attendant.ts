@@ -1,71 +1,58 @@
-import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_FINAL } from './entry.ts';
+import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 
 export const attendantErrors = entries({
-  'attendant-unreachable': {
+  'attendant-unreachable': systemRetryable({
     reason: 'The attendant of this fleet does not answer on its control socket.',
     remedy:
       'The daemon restarts it, and kills it first if it hangs. Run idunn doctor to check it; attendant.log.stderr ' +
       'in the log directory says why it exited.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'attendant-answer-lost': {
+  }),
+  'attendant-answer-lost': systemRetryable({
     reason: 'The attendant’s answer to a request did not arrive.',
     remedy: 'No action is needed: the daemon retries.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'attendant-start-failed': {
+  }),
+  'attendant-start-failed': systemRetryable({
     reason: 'The attendant program could not be started.',
     remedy: 'Read attendant.log.stderr in the log directory, and run idunn doctor again.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'attendant-already-running': {
+  }),
+  'attendant-already-running': systemFinal({
     reason: 'An attendant of this fleet is already running.',
     remedy: 'Use the running one; run idunn doctor when it does not answer.',
-    ...SYSTEM_FINAL,
-  },
-  'attendant-file-unreadable': {
+  }),
+  'attendant-file-unreadable': systemFinal({
     reason: 'The attendant cannot read its list of programs, and refuses to start without it.',
     remedy: 'Move attendant.json of the state directory away, then run idunn up for each attended target.',
-    ...SYSTEM_FINAL,
-  },
-  'attendant-file-not-written': {
+  }),
+  'attendant-file-not-written': systemRetryable({
     reason: 'The attendant cannot save its list of programs; it keeps attending the earlier ones.',
     remedy: 'Free disk space for the state directory, or fix its permissions; Idunn retries.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'attendant-fleet-differs': {
+  }),
+  'attendant-fleet-differs': userFinal({
     reason: 'The attendant behind the control socket belongs to another fleet.',
     remedy: 'Give each fleet a runtime directory of its own in fleet.toml.',
-    ...USER_FINAL,
-  },
-  'attendant-request-invalid': {
+  }),
+  'attendant-request-invalid': systemFinal({
     reason: 'A control request to the attendant was malformed.',
     remedy: 'Report this with the reason that is shown; nothing was changed.',
-    ...SYSTEM_FINAL,
-  },
-  'attendant-limit-reached': {
+  }),
+  'attendant-limit-reached': userFinal({
     reason: 'The attendant has reached its limit of programs.',
     remedy: 'Stop some programs, or split the fleet in two.',
-    ...USER_FINAL,
-  },
-  'attended-launch-invalid': {
+  }),
+  'attended-launch-invalid': systemFinal({
     reason: 'The activation directory of an attended program is unusable.',
     remedy: 'Run idunn up again: it creates a new activation.',
-    ...SYSTEM_FINAL,
-  },
-  'attended-process-gone': {
+  }),
+  'attended-process-gone': userFinal({
     reason: 'The process to attend has exited.',
     remedy: 'Run idunn logs to see why, then idunn up.',
-    ...USER_FINAL,
-  },
-  'attended-unknown': {
+  }),
+  'attended-unknown': systemRetryable({
     reason: 'The activation is not attended.',
     remedy: 'No action is needed: the daemon registers it and retries.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'attended-epoch-outdated': {
+  }),
+  'attended-epoch-outdated': systemFinal({
     reason: 'The attended program holds a higher epoch already.',
     remedy: 'Run idunn status to see which process holds the lease.',
-    ...SYSTEM_FINAL,
-  },
+  }),
 });

@@ -1,44 +1,36 @@
-import { entries, USER_FINAL } from './entry.ts';
+import { entries, userFinal } from './entry.ts';
 
 export const batchesErrors = entries({
-  'batch-limit': {
+  'batch-limit': userFinal({
     reason: 'The batch has too many targets, or too many batches are open.',
     remedy: 'Name fewer targets, or cancel one of the batches that idunn status lists.',
-    ...USER_FINAL,
-  },
-  'batch-skipped': {
+  }),
+  'batch-skipped': userFinal({
     reason: 'A target that this one waits for did not end well, so this one was left as it is.',
     remedy: 'Correct what failed, and run the command again.',
-    ...USER_FINAL,
-  },
-  'batch-superseded': {
+  }),
+  'batch-superseded': userFinal({
     reason: 'Another command for the target came while the batch waited, and the batch does not undo it.',
     remedy: 'If the batch was right, run its command again for this target.',
-    ...USER_FINAL,
-  },
-  'batch-unknown': {
+  }),
+  'batch-unknown': userFinal({
     reason: 'No such batch is kept.',
     remedy: 'Run idunn status for the open batches, or idunn history for earlier ones.',
-    ...USER_FINAL,
-  },
-  'providers-needed': {
+  }),
+  'providers-needed': userFinal({
     reason: 'The target needs providers that do not run, and this request may deploy only one target.',
     remedy: 'Deploy the providers first, or run idunn up with a login that may deploy them all.',
-    ...USER_FINAL,
-  },
-  'schedule-conflict': {
+  }),
+  'schedule-conflict': userFinal({
     reason: 'The target has a scheduled deployment already.',
     remedy: 'Cancel that batch, and schedule the target again.',
-    ...USER_FINAL,
-  },
-  'schedule-missed': {
+  }),
+  'schedule-missed': userFinal({
     reason: 'A scheduled deployment did not happen, and will not happen later.',
     remedy: 'Deploy the target with idunn up, or close this with idunn cancel BATCH.',
-    ...USER_FINAL,
-  },
-  'schedule-time-invalid': {
+  }),
+  'schedule-time-invalid': userFinal({
     reason: 'The time cannot be read, is past, or is skipped or repeated by a change of the clocks.',
     remedy: 'Give a future time such as 02:00, "2027-01-31 23:30" or 2027-01-31T23:30+01:00.',
-    ...USER_FINAL,
-  },
+  }),
 });

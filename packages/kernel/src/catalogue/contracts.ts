@@ -1,14 +1,12 @@
-import { entries, USER_FINAL } from './entry.ts';
+import { entries, userFinal } from './entry.ts';
 
 export const contractsErrors = entries({
-  'contract-breaking': {
+  'contract-breaking': userFinal({
     reason: 'A checker found that the candidate breaks a contract of the build that served last.',
     remedy: 'Keep what clients rely on, or repeat the command with --allow-breaking and the pair that it names.',
-    ...USER_FINAL,
-  },
-  'contract-uncomparable': {
+  }),
+  'contract-uncomparable': userFinal({
     reason: 'A contract document is missing or unreadable, has no checker, or its checker gave no verdict.',
     remedy: 'Mend the checker or the document, or repeat the command with --allow-breaking and the pair that it names.',
-    ...USER_FINAL,
-  },
+  }),
 });

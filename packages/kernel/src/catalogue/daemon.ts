@@ -1,201 +1,163 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const daemonErrors = entries({
-  'api-version-mismatch': {
+  'api-version-mismatch': userFinal({
     reason: 'The command and the daemon speak different versions of the API.',
     remedy: 'Install the same version of Idunn on both sides, then run idunn daemon again.',
-    ...USER_FINAL,
-  },
-  'daemon-already-running': {
+  }),
+  'daemon-already-running': userFinal({
     reason: 'Another daemon already serves this fleet.',
     remedy: 'Use the running daemon; idunn status shows it.',
-    ...USER_FINAL,
-  },
-  'daemon-answer-unexpected': {
+  }),
+  'daemon-answer-unexpected': systemRetryable({
     reason: 'The daemon’s answer does not match its API.',
     remedy: 'Run idunn doctor, and check the daemon log.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'daemon-failed': {
+  }),
+  'daemon-failed': systemRetryable({
     reason: 'The daemon hit an internal error while answering, and took no action.',
     remedy: 'Check the daemon log in the fleet’s log directory, then repeat the command with its operation id.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'daemon-silent': {
+  }),
+  'daemon-silent': systemRetryable({
     reason: 'The daemon is running but does not answer.',
     remedy:
       'Wait if the machine is busy. Resume a stopped daemon with SIGCONT. End a hung one with SIGKILL and run ' +
       'idunn daemon --detach; services keep running.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'daemon-start-failed': {
+  }),
+  'daemon-start-failed': systemRetryable({
     reason: 'The daemon ended before it could answer.',
     remedy: 'Read the lines of its log that are shown, correct the cause, and run idunn daemon again.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'daemon-unreachable': {
+  }),
+  'daemon-unreachable': userRetryable({
     reason: 'No daemon answers on the fleet’s socket.',
     remedy: 'Run idunn daemon --detach.',
-    ...USER_RETRYABLE,
-  },
-  'files-unusable': {
+  }),
+  'files-unusable': userRetryable({
     reason: 'A file or directory that Idunn keeps cannot be used.',
     remedy:
       'Check the path in the message: its permissions, file type and free disk space. Then run the command again.',
-    ...USER_RETRYABLE,
-  },
-  'fleet-not-found': {
+  }),
+  'fleet-not-found': userFinal({
     reason: 'No fleet was found in any of the places that are searched.',
     remedy: 'Name the directory that holds fleet.toml with --fleet or IDUNN_FLEET.',
-    ...USER_FINAL,
-  },
-  'fleet-pointer-invalid': {
+  }),
+  'fleet-pointer-invalid': userFinal({
     reason: 'A fleet pointer or fleet file that was found cannot be used.',
     remedy: 'Correct the named file, or name another fleet with --fleet.',
-    ...USER_FINAL,
-  },
-  'init-exists': {
+  }),
+  'init-exists': userFinal({
     reason: 'A file that idunn init would write already exists; nothing was written.',
     remedy: 'Edit the file, or replace it with idunn init --overwrite; --print shows the proposal.',
-    ...USER_FINAL,
-  },
-  'init-not-written': {
+  }),
+  'init-not-written': userRetryable({
     reason: 'A file that idunn init proposes could not be written.',
     remedy: 'Correct the permissions or free some space, remove what was written, and run idunn init again.',
-    ...USER_RETRYABLE,
-  },
-  'init-repository-unusable': {
+  }),
+  'init-repository-unusable': userRetryable({
     reason: 'The directory is not in a Git work tree with a commit on a branch.',
     remedy: 'Run git init, commit the program on a branch, and run idunn init again.',
-    ...USER_RETRYABLE,
-  },
-  'init-unrecognised': {
+  }),
+  'init-unrecognised': userFinal({
     reason: 'The repository does not show how its program is started.',
     remedy: 'Give the command: idunn init -- PROGRAM FILE ARGUMENT, for example idunn init -- python3 app.py {port}.',
-    ...USER_FINAL,
-  },
-  'key-rotation-unavailable': {
+  }),
+  'key-rotation-unavailable': userFinal({
     reason: 'The key cannot be rotated in this configuration.',
     remedy: 'Run idunn key rotate with a target whose binding leaves signer.public_key out.',
-    ...USER_FINAL,
-  },
-  'key-unknown': {
+  }),
+  'key-unknown': userFinal({
     reason: 'The fleet holds no key of that name.',
     remedy: 'Run idunn key list.',
-    ...USER_FINAL,
-  },
-  'log-absent': {
+  }),
+  'log-absent': userRetryable({
     reason: 'No such log is kept: the target, process or job was never started, or not as often.',
     remedy: 'Run idunn up with the target if it never ran; otherwise run idunn logs without --process or --previous.',
-    ...USER_RETRYABLE,
-  },
-  'notifier-token-exposed': {
+  }),
+  'notifier-token-exposed': userFinal({
     reason: 'The token or password of a webhook would cross a network without encryption.',
     remedy:
       'In fleet.toml, give the webhook an https address or one on loopback, or sign its notices with secret_file instead.',
-    ...USER_FINAL,
-  },
-  'notifier-secret-unusable': {
+  }),
+  'notifier-secret-unusable': userFinal({
     reason: 'The secret or token of a webhook cannot be used, and nothing is sent without it.',
     remedy:
       'Give the file to the daemon’s user with mode 0600, or remove the setting. A secret_file holds whsec_ and 24 ' +
       'to 64 random bytes in base64; a token_file holds only the token.',
-    ...USER_FINAL,
-  },
-  'profile-unknown': {
+  }),
+  'profile-unknown': userFinal({
     reason: 'The fleet file names no profile of that name.',
     remedy: 'Name one of the profiles of fleet.toml.',
-    ...USER_FINAL,
-  },
-  'program-missing': {
+  }),
+  'program-missing': userRetryable({
     reason: 'A program that Idunn needs is not installed.',
     remedy: 'Install it in a directory on PATH.',
-    ...USER_RETRYABLE,
-  },
-  'request-invalid': {
+  }),
+  'request-invalid': userFinal({
     reason: 'The request does not have the shape that the API documents.',
     remedy: 'Correct the named fields; docs/json.md describes each request.',
-    ...USER_FINAL,
-  },
-  'runtime-directory-volatile': {
+  }),
+  'runtime-directory-volatile': userFinal({
     reason: 'The runtime directory is wiped when its user logs out, and running programs would lose their sockets.',
     remedy: 'Run loginctl enable-linger for the user, or name another runtime directory in fleet.toml.',
-    ...USER_FINAL,
-  },
-  'subject-unknown': {
+  }),
+  'subject-unknown': userFinal({
     reason: 'The fleet has nothing with that name.',
     remedy:
       'Give a target, a transaction id, a release digest, an incarnation key, or a short id that idunn status shows.',
-    ...USER_FINAL,
-  },
-  'target-unknown': {
+  }),
+  'target-unknown': userFinal({
     reason: 'The fleet has no binding of that target.',
     remedy: 'Run idunn status to see the targets, or add a file for it under bindings in the fleet’s directory.',
-    ...USER_FINAL,
-  },
-  'transaction-unknown': {
+  }),
+  'transaction-unknown': userFinal({
     reason: 'No transaction of that id is kept.',
     remedy: 'Run idunn history to see the transactions.',
-    ...USER_FINAL,
-  },
-  'nothing-admitted': {
+  }),
+  'nothing-admitted': userRetryable({
     reason: 'The target has no admitted release to verify.',
     remedy: 'Run idunn up on the target first.',
-    ...USER_RETRYABLE,
-  },
-  'exec-busy': {
+  }),
+  'exec-busy': userRetryable({
     reason: 'The limit of concurrent commands is reached.',
     remedy: 'Close a shell that idunn exec opened, or wait for a command to end; idunn history shows those that run.',
-    ...USER_RETRYABLE,
-  },
-  'exec-command-missing': {
+  }),
+  'exec-command-missing': userFinal({
     reason: 'The command is not a program that the release’s environment can start.',
     remedy: 'Name it by its path, absolute or from the release’s directory. For a line of shell, use sh -c.',
-    ...USER_FINAL,
-  },
-  'exec-ended': {
+  }),
+  'exec-ended': systemRetryable({
     reason: 'Idunn ended the command before it exited by itself.',
     remedy: 'Check how far it got, and run it again once idunn status shows the target serving.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'exec-not-read-only': {
+  }),
+  'exec-not-read-only': userFinal({
     reason: 'This machine cannot make the state read-only for a command.',
     remedy: 'Install bubblewrap, or run idunn exec --with-lease, which may write the state.',
-    ...USER_FINAL,
-  },
-  'exec-not-serving': {
+  }),
+  'exec-not-serving': userRetryable({
     reason: 'A command runs only beside the admitted process of its target.',
     remedy: 'Run idunn status to see why none runs; idunn up starts one.',
-    ...USER_RETRYABLE,
-  },
-  'exec-not-started': {
+  }),
+  'exec-not-started': systemRetryable({
     reason: 'The system did not start the command.',
     remedy: 'Run idunn doctor, and read the daemon log.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'exec-unknown': {
+  }),
+  'exec-unknown': userFinal({
     reason: 'No command of that id runs.',
     remedy: 'Run idunn history to see how it ended.',
-    ...USER_FINAL,
-  },
-  'upload-incomplete': {
+  }),
+  'upload-incomplete': systemRetryable({
     reason: 'An upload broke off before its end; nothing of it is kept.',
     remedy: 'Repeat the command.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'upload-too-large': {
+  }),
+  'upload-too-large': userFinal({
     reason: 'An upload is larger than its limit; nothing of it is kept.',
     remedy: 'Send less, or put it where the daemon can fetch it and name that place in the binding.',
-    ...USER_FINAL,
-  },
-  'verify-busy': {
+  }),
+  'verify-busy': userRetryable({
     reason: 'The limit of concurrent verifications is reached.',
     remedy: 'Run idunn verify again when one of them has ended.',
-    ...USER_RETRYABLE,
-  },
-  'words-invalid': {
+  }),
+  'words-invalid': userFinal({
     reason: 'The command line is invalid; no request was sent.',
     remedy: 'Run idunn --help, or the command with --help, for the usage.',
-    ...USER_FINAL,
-  },
+  }),
 });

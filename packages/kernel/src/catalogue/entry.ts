@@ -13,8 +13,10 @@ export interface CatalogueEntry {
 /** Preserves the literal types of the codes in one section of the catalogue. */
 export const entries = <const T extends Readonly<Record<string, CatalogueEntry>>>(part: T): T => part;
 
-// The four pairs of `blame` and `retry`. An entry spreads one of them.
-export const USER_FINAL = { blame: 'user', retry: 'final' } as const;
-export const USER_RETRYABLE = { blame: 'user', retry: 'retryable' } as const;
-export const SYSTEM_FINAL = { blame: 'system', retry: 'final' } as const;
-export const SYSTEM_RETRYABLE = { blame: 'system', retry: 'retryable' } as const;
+type Texts = Pick<CatalogueEntry, 'reason' | 'remedy'>;
+
+// One constructor for each pair of `blame` and `retry`.
+export const userFinal = (texts: Texts): CatalogueEntry => ({ ...texts, blame: 'user', retry: 'final' });
+export const userRetryable = (texts: Texts): CatalogueEntry => ({ ...texts, blame: 'user', retry: 'retryable' });
+export const systemFinal = (texts: Texts): CatalogueEntry => ({ ...texts, blame: 'system', retry: 'final' });
+export const systemRetryable = (texts: Texts): CatalogueEntry => ({ ...texts, blame: 'system', retry: 'retryable' });

@@ -1,61 +1,50 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL } from './entry.ts';
+import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const machinesErrors = entries({
-  'machines-not-configured': {
+  'machines-not-configured': userFinal({
     reason: 'The fleet does not say where the daemon listens for agents.',
     remedy:
       'Add the two lines [machines] and listen = "10.8.0.1:7443", with a private address of this machine that the other one can reach. Then run the command again; the daemon needs no restart.',
-    ...USER_FINAL,
-  },
-  'machine-name-invalid': {
+  }),
+  'machine-name-invalid': userFinal({
     reason: 'This cannot be the name of another machine.',
     remedy: 'Choose a name of lower-case letters, digits and inner dashes, other than local.',
-    ...USER_FINAL,
-  },
-  'machine-name-unknown': {
+  }),
+  'machine-name-unknown': userFinal({
     reason: 'No machine with an agent has this name.',
     remedy: 'Run idunn machine list for the names.',
-    ...USER_FINAL,
-  },
-  'machine-exists': {
+  }),
+  'machine-exists': userFinal({
     reason: 'An agent has already joined under this name.',
     remedy: 'Choose another name, or run idunn machine remove NAME first.',
-    ...USER_FINAL,
-  },
-  'machine-attached': {
+  }),
+  'machine-attached': userFinal({
     reason: 'The machine’s agent answers, so the machine is not destroyed.',
     remedy: 'Take its targets down with idunn down, then remove the machine without --destroyed.',
-    ...USER_FINAL,
-  },
-  'route-on-machine': {
+  }),
+  'route-on-machine': userFinal({
     reason: 'A target has a route, and its machine runs Windows, where the agent has no router.',
     remedy:
       'Take [route] out of the binding and routed out of the recipe. Name where the program listens in [endpoint].',
-    ...USER_FINAL,
-  },
-  'not-on-machine': {
+  }),
+  'not-on-machine': userFinal({
     reason: 'The command works only for targets on the daemon’s own machine.',
     remedy: 'See in docs/machines.md what works through an agent.',
-    ...USER_FINAL,
-  },
-  'agent-silent': {
+  }),
+  'agent-silent': systemRetryable({
     reason: 'The agent of the target’s machine does not answer.',
     remedy: 'Look at that machine’s network and its agent.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'machine-not-joined': {
+  }),
+  'machine-not-joined': userFinal({
     reason: 'The target’s machine was invited, and no agent has joined.',
     remedy: 'Join and start the agent there, and run the command again. idunn machine add NAME gives a new code.',
-    ...USER_FINAL,
-  },
-  'machine-changed': {
+  }),
+  'machine-changed': userFinal({
     reason: 'The binding names another machine than the one that the target is on.',
     remedy: 'Run idunn down first, and copy the target’s state to the new machine.',
-    ...USER_FINAL,
-  },
-  'machine-removed': {
+  }),
+  'machine-removed': userFinal({
     reason: 'The target’s machine was removed, so Idunn cannot see or stop what runs there.',
     remedy: 'Add the machine again. If nothing runs there, run idunn machine remove with --destroyed.',
-    ...USER_FINAL,
-  },
+  }),
 });

@@ -1,30 +1,25 @@
-import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_FINAL } from './entry.ts';
+import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 
 export const migrationRunsErrors = entries({
-  'migration-rehearsal-failed': {
+  'migration-rehearsal-failed': userFinal({
     reason: 'A migration failed on a copy of the state. The state and the service are untouched.',
     remedy: 'Mend the migration and deploy again. To try it by hand, take a copy of the state with idunn backup.',
-    ...USER_FINAL,
-  },
-  'migration-backup-incomplete': {
+  }),
+  'migration-backup-incomplete': userFinal({
     reason: 'A store holds something that a backup cannot hold, so a migration would have no way back.',
     remedy: 'Move what is named out of the store, and deploy again.',
-    ...USER_FINAL,
-  },
-  'migration-not-sealed': {
+  }),
+  'migration-not-sealed': systemFinal({
     reason: 'The program of a migration, or its interpreter, is not the file that was sealed.',
     remedy:
       'Deploy again, which seals the interpreter as it is now. If a file of the release has changed, find out why.',
-    ...SYSTEM_FINAL,
-  },
-  'migration-grant-void': {
+  }),
+  'migration-grant-void': systemFinal({
     reason: 'A migration may run once, after its backup, and only while the lease names nobody.',
     remedy: 'See who holds the lease in idunn status, then deploy again.',
-    ...SYSTEM_FINAL,
-  },
-  'migration-not-ended': {
+  }),
+  'migration-not-ended': systemRetryable({
     reason: 'A process of a migration has outlived SIGKILL, so nothing else may write the state.',
     remedy: 'Check the disk of the state; a process that waits for it cannot end. Idunn goes on when it is gone.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });

@@ -1,47 +1,39 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const offsiteErrors = entries({
-  'offsite-not-configured': {
+  'offsite-not-configured': userFinal({
     reason: 'The fleet has no bucket for its backups.',
     remedy: 'Run idunn offsite init URL.',
-    ...USER_FINAL,
-  },
-  'offsite-key-needed': {
+  }),
+  'offsite-key-needed': userFinal({
     reason: 'The bucket works, and no key for the backups was named.',
     remedy: 'Name a public age key; idunn offsite init makes one.',
-    ...USER_FINAL,
-  },
-  'offsite-key-unusable': {
+  }),
+  'offsite-key-unusable': userFinal({
     reason: 'The age key cannot be used, or does not open the backup.',
     remedy: 'Use the key file that idunn offsite init or age-keygen wrote. A public key begins with age1.',
-    ...USER_FINAL,
-  },
-  'offsite-backup-missing': {
+  }),
+  'offsite-backup-missing': userFinal({
     reason: 'The bucket holds no such backup.',
     remedy:
       'Give the URL as idunn offsite init had it, with its prefix. On a machine with the fleet, idunn offsite list shows the backups.',
-    ...USER_FINAL,
-  },
-  'offsite-ambiguous': {
+  }),
+  'offsite-ambiguous': userFinal({
     reason: 'The bucket holds backups of several fleets, or of machines that ran at the same time.',
     remedy: 'Choose one with --source.',
-    ...USER_FINAL,
-  },
-  'offsite-failed': {
+  }),
+  'offsite-failed': systemRetryable({
     reason: 'Backups could not be brought to the bucket or from it.',
     remedy:
       'Remove the cause. Backups wait on this machine, and Idunn tries again within five minutes; idunn offsite backup tries at once.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'offsite-second-machine': {
+  }),
+  'offsite-second-machine': userRetryable({
     reason: 'Another machine also backs up this fleet, so both may serve, each with its own data.',
     remedy:
       'Run idunn fleet down on the one that should not serve, and keep its daemon from starting. The incident closes once that machine has missed a scheduled backup.',
-    ...USER_RETRYABLE,
-  },
-  'offsite-overdue': {
+  }),
+  'offsite-overdue': systemRetryable({
     reason: 'Backups have waited more than six hours for their upload.',
     remedy: 'Check the network and the store; idunn offsite list shows what waits.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });

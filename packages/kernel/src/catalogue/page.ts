@@ -1,50 +1,41 @@
-import { entries, SYSTEM_FINAL, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, systemFinal, userFinal, userRetryable } from './entry.ts';
 
 export const pageErrors = entries({
-  'login-needed': {
+  'login-needed': userFinal({
     reason: 'The browser has no session, or its session has expired or was ended.',
     remedy: 'Run idunn open, and follow its link.',
-    ...USER_FINAL,
-  },
-  'login-link-invalid': {
+  }),
+  'login-link-invalid': userFinal({
     reason: 'The link was used already, has expired, or was made for another address.',
     remedy:
       'Run idunn open for a new link. If you did not use this one, idunn session list shows whether somebody did.',
-    ...USER_FINAL,
-  },
-  'login-throttled': {
+  }),
+  'login-throttled': userFinal({
     reason: 'The credential is not valid, and too many others were not in the last minute.',
     remedy: 'Run idunn open, and follow its link: a valid link works at once.',
-    ...USER_FINAL,
-  },
-  'role-insufficient': {
+  }),
+  'role-insufficient': userFinal({
     reason: 'The session’s roles do not allow the request.',
     remedy: 'Use the command line, or a link with the role that the refusal names: idunn open --role ROLE.',
-    ...USER_FINAL,
-  },
-  'session-unknown': {
+  }),
+  'session-unknown': userFinal({
     reason: 'No session or unused link has this id.',
     remedy: 'Run idunn session list.',
-    ...USER_FINAL,
-  },
-  'session-limit': {
+  }),
+  'session-limit': userRetryable({
     reason: 'The fleet has as many sessions and unused links as it keeps.',
     remedy: 'Run idunn session list, and end some with idunn session end.',
-    ...USER_RETRYABLE,
-  },
-  'page-origin-refused': {
+  }),
+  'page-origin-refused': userFinal({
     reason: 'The request names another host than the page’s, or comes from another site.',
     remedy: 'Use the address that idunn open prints. A proxy must pass the Host header on unchanged.',
-    ...USER_FINAL,
-  },
-  'page-not-built': {
+  }),
+  'page-not-built': systemFinal({
     reason: 'This installation has no files of the page.',
     remedy: 'In a checkout, run npm run build. Otherwise install Idunn again.',
-    ...SYSTEM_FINAL,
-  },
-  'page-listen-failed': {
+  }),
+  'page-listen-failed': userRetryable({
     reason: 'The page’s port or certificate cannot be used.',
     remedy: 'Correct [page] in fleet.toml, or free the port, then run idunn open again.',
-    ...USER_RETRYABLE,
-  },
+  }),
 });

@@ -1,31 +1,26 @@
-import { entries, USER_FINAL } from './entry.ts';
+import { entries, userFinal } from './entry.ts';
 
 export const policiesErrors = entries({
-  'rollout-one-writer': {
+  'rollout-one-writer': userFinal({
     reason: 'The target has one writer, so its candidate cannot take a share of the traffic.',
     remedy:
       'Name a policy without [rollout]. If the program embeds Idunn and reads nothing stale from memory, ' +
       'reads_before_grant = true in its recipe allows a share of reads.',
-    ...USER_FINAL,
-  },
-  'rollout-cannot-overlap': {
+  }),
+  'rollout-cannot-overlap': userFinal({
     reason: 'Stages need two builds that run side by side, and the target stops one before it starts the other.',
     remedy: 'Name a policy without [rollout], or use the strategy candidate-then-promote.',
-    ...USER_FINAL,
-  },
-  'rollout-needs-route': {
+  }),
+  'rollout-needs-route': userFinal({
     reason: 'Stages share the traffic of a route, and the target has none.',
     remedy: 'Name a policy without [rollout], or give the binding a [route].',
-    ...USER_FINAL,
-  },
-  'route-cannot-share': {
+  }),
+  'route-cannot-share': userFinal({
     reason: 'Only the built-in router can send a share of the traffic to a candidate and count the answers.',
     remedy: 'Name a policy without [rollout], or let the built-in router carry the route.',
-    ...USER_FINAL,
-  },
-  'rollout-unsupported': {
+  }),
+  'rollout-unsupported': userFinal({
     reason: 'Stages are not supported for this kind of target.',
     remedy: 'Name a policy without [rollout], or change what the message names.',
-    ...USER_FINAL,
-  },
+  }),
 });

@@ -1,19 +1,16 @@
-import { entries, USER_FINAL } from './entry.ts';
+import { entries, userFinal } from './entry.ts';
 
 export const preconditionsErrors = entries({
-  'state-changed': {
+  'state-changed': userFinal({
     reason: 'The generation or the state version is no longer the one that the command names. Nothing was done.',
     remedy: 'Look again with idunn status --json, or release show for a build, and decide anew.',
-    ...USER_FINAL,
-  },
-  'tenant-differs': {
+  }),
+  'tenant-differs': userFinal({
     reason: 'The target, or the package, belongs to another tenant.',
     remedy: 'Use a target and a package of the same tenant, or have the operator correct tenant in the binding.',
-    ...USER_FINAL,
-  },
-  'operator-only': {
+  }),
+  'operator-only': userFinal({
     reason: 'A tenant’s socket does not allow the request.',
     remedy: 'Ask the operator of the fleet to run it.',
-    ...USER_FINAL,
-  },
+  }),
 });

@@ -1,80 +1,65 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const remoteErrors = entries({
-  'ssh-missing': {
+  'ssh-missing': userRetryable({
     reason: 'The program ssh cannot be started.',
     remedy: 'Install the OpenSSH client, and put ssh on the PATH.',
-    ...USER_RETRYABLE,
-  },
-  'host-unreachable': {
+  }),
+  'host-unreachable': systemRetryable({
     reason: 'The OpenSSH client could not connect to the server.',
     remedy: 'Check the server’s name and port, the network, and your ssh configuration.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'host-key-untrusted': {
+  }),
+  'host-key-untrusted': userFinal({
     reason: 'The server’s host key is unknown, or differs from the known one.',
     remedy: 'Compare it with /etc/ssh/ssh_host_ed25519_key.pub on the server, then put it into your known_hosts file.',
-    ...USER_FINAL,
-  },
-  'host-login-refused': {
+  }),
+  'host-login-refused': userFinal({
     reason: 'The server accepted none of the keys that ssh offered.',
     remedy: 'Check the user’s name, that ssh has your key, and that the user’s authorized_keys file lists it.',
-    ...USER_FINAL,
-  },
-  'host-idunn-missing': {
+  }),
+  'host-idunn-missing': userFinal({
     reason: 'A command that ssh runs on the server does not find idunn.',
     remedy: 'Install Idunn on the server, or link its command into /usr/local/bin or ~/.local/bin there.',
-    ...USER_FINAL,
-  },
-  'host-sudo-refused': {
+  }),
+  'host-sudo-refused': userFinal({
     reason: 'The server’s sudo is missing, wants a password, or does not allow the command.',
     remedy: 'Log in as root, or add "USER ALL=(root) NOPASSWD: /usr/local/bin/idunn bridge" with visudo on the server.',
-    ...USER_FINAL,
-  },
-  'host-version-mismatch': {
+  }),
+  'host-version-mismatch': userFinal({
     reason: 'The versions of Idunn here and on the server cannot talk to each other.',
     remedy: 'Install the same version of Idunn on both machines.',
-    ...USER_FINAL,
-  },
-  'host-answer-unexpected': {
+  }),
+  'host-answer-unexpected': userFinal({
     reason: 'The login succeeded, but something other than Idunn answered.',
     remedy:
       'Check the user’s shell. For a command that ssh runs, its login scripts must not read input or start another shell.',
-    ...USER_FINAL,
-  },
-  'host-lost': {
+  }),
+  'host-lost': systemRetryable({
     reason: 'The connection to the server broke.',
     remedy: 'What the daemon has recorded goes on without it.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'command-not-remote': {
+  }),
+  'command-not-remote': userFinal({
     reason: 'The command works on the server’s own files, so it does not run with --host or IDUNN_HOST.',
     remedy: 'Run it on the server, with the ssh line that the refusal shows.',
-    ...USER_FINAL,
-  },
-  'linux-required': {
+  }),
+  'linux-required': userFinal({
     reason: 'A fleet runs only on Linux, and the command names no server.',
     remedy: 'Add --host ssh://USER@SERVER, or set IDUNN_HOST. The server needs Idunn too, and idunn setup.',
-    ...USER_FINAL,
-  },
-  'access-denied': {
+  }),
+  'access-denied': userFinal({
     reason: 'A restricted key asked for something other than a deployment of its target.',
     remedy: 'Use a key that is not restricted. On the server, idunn access list shows what each key may deploy.',
-    ...USER_FINAL,
-  },
-  'access-key-invalid': {
+  }),
+  'access-key-invalid': userFinal({
     reason: 'What was given is not one OpenSSH public key.',
     remedy: 'Make a key with ssh-keygen -t ed25519 -N "" -f NAME, and give the file NAME.pub.',
-    ...USER_FINAL,
-  },
-  'access-key-exists': {
+  }),
+  'access-key-exists': userFinal({
     reason: 'The authorized_keys file has this key, or a restricted key of this name, already.',
     remedy: 'Give each pipeline and target a new key and a name of its own, or run idunn access remove NAME first.',
-    ...USER_FINAL,
-  },
-  'access-key-unknown': {
+  }),
+  'access-key-unknown': userFinal({
     reason: 'The authorized_keys file has no restricted key of this name.',
     remedy: 'Run idunn access list.',
-    ...USER_FINAL,
-  },
+  }),
 });

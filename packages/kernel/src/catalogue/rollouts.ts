@@ -1,34 +1,28 @@
-import { entries, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, userFinal, userRetryable } from './entry.ts';
 
 export const rolloutsErrors = entries({
-  'no-rollout': {
+  'no-rollout': userFinal({
     reason: 'The target has no rollout in its stages.',
     remedy: 'Run idunn status to see what is at work; idunn up begins a rollout if the policy has stages.',
-    ...USER_FINAL,
-  },
-  'rollback-during-rollout': {
+  }),
+  'rollback-during-rollout': userFinal({
     reason: 'A rollout is under way, so the incumbent still serves and there is nothing to roll back.',
     remedy: 'Run idunn rollout abort TARGET to give all traffic back to the incumbent.',
-    ...USER_FINAL,
-  },
-  'rollout-aborted': {
+  }),
+  'rollout-aborted': userFinal({
     reason: 'Idunn aborted a rollout, in one of its stages or in its handover.',
     remedy: 'Read why in idunn rollout status TARGET. The incident closes when the next command for the target begins.',
-    ...USER_FINAL,
-  },
-  'rollout-broken': {
+  }),
+  'rollout-broken': userFinal({
     reason: 'The candidate broke a rule of its policy, and Idunn gave all traffic back to the incumbent.',
     remedy: 'Read both sides’ counts in idunn rollout status TARGET. Mend the build, and run idunn up again.',
-    ...USER_FINAL,
-  },
-  'rollout-cannot-steer': {
+  }),
+  'rollout-cannot-steer': userFinal({
     reason: 'The state of the rollout does not allow this command.',
     remedy: 'Run idunn rollout status TARGET to see its state, and the commands that apply.',
-    ...USER_FINAL,
-  },
-  'rollout-stalled': {
+  }),
+  'rollout-stalled': userRetryable({
     reason: 'A rollout cannot reach a verdict, and waits for an operator.',
     remedy: 'Read why in idunn rollout status TARGET. Then run idunn rollout resume, advance --all or abort.',
-    ...USER_RETRYABLE,
-  },
+  }),
 });

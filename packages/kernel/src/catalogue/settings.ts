@@ -1,44 +1,36 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from './entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const settingsErrors = entries({
-  'binding-not-written': {
+  'binding-not-written': userRetryable({
     reason: 'The daemon could not change the binding’s file.',
     remedy: 'Let the daemon’s user write the file and its directory, and run the command again. Or edit it by hand.',
-    ...USER_RETRYABLE,
-  },
-  'variable-has-slot': {
+  }),
+  'variable-has-slot': userFinal({
     reason: 'Idunn fills the variable in at each start, with a port, a path or an address that it chooses.',
     remedy: 'Leave it as it is, or edit the binding. To replace or remove it all the same, add --force.',
-    ...USER_FINAL,
-  },
-  'variable-required': {
+  }),
+  'variable-required': userFinal({
     reason: 'The recipe requires the variable, so no deployment would work without it.',
     remedy: 'Give it another value, which may be empty. Or take it out of required_environment, deploy, and unset it.',
-    ...USER_FINAL,
-  },
-  'route-in-maintenance': {
+  }),
+  'route-in-maintenance': userRetryable({
     reason: 'The service is down for maintenance; the request was not sent.',
     remedy: 'Send the request again later.',
-    ...USER_RETRYABLE,
-  },
-  'route-feature-unsupported': {
+  }),
+  'route-feature-unsupported': userFinal({
     reason: 'Maintenance and the access log need an HTTP route that Idunn’s own router carries.',
     remedy: 'Use the means of the proxy that carries the route. idunn down stops any target.',
-    ...USER_FINAL,
-  },
-  'route-settings-not-written': {
+  }),
+  'route-settings-not-written': systemRetryable({
     reason: 'The settings of a route could not be saved, and nothing was changed.',
     remedy: 'Check the free space and the permissions of the state directory, and run the command again.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'error-pages-unusable': {
+  }),
+  'error-pages-unusable': userFinal({
     reason: 'The directory that service.error_pages names holds no page, or one that is too large.',
     remedy: 'Put 502.html, 503.html, 504.html or maintenance.html there, each of at most 256 KiB.',
-    ...USER_FINAL,
-  },
-  'deployment-under-way': {
+  }),
+  'deployment-under-way': userRetryable({
     reason: 'Another command is at work on the target, so it is not settled which commit serves.',
     remedy: 'Run the command again when that has ended, or add --no-restart to only save the change.',
-    ...USER_RETRYABLE,
-  },
+  }),
 });

@@ -1,20 +1,17 @@
-import { entries, USER_FINAL } from './entry.ts';
+import { entries, userFinal } from './entry.ts';
 
 export const sitePlansErrors = entries({
-  'not-a-service': {
+  'not-a-service': userFinal({
     reason: 'The command needs a process or its state, and the target is a static release.',
     remedy: 'Use idunn up, rollback, down or remove for a static release.',
-    ...USER_FINAL,
-  },
-  'site-places-overlap': {
+  }),
+  'site-places-overlap': userFinal({
     reason: 'The release root or the link of a static release overlaps a place that has another use.',
     remedy: 'Give workload.release_root and workload.current_link paths of their own, or leave them out.',
-    ...USER_FINAL,
-  },
-  'site-incomplete': {
+  }),
+  'site-incomplete': userFinal({
     reason: 'The directory of a static release is empty, or lacks its fallback page.',
     remedy:
       'Set the path of the [[artifact]] to the directory that the build writes, and check static_release.fallback.',
-    ...USER_FINAL,
-  },
+  }),
 });

@@ -1,64 +1,52 @@
-import { entries, SYSTEM_FINAL, USER_FINAL } from './entry.ts';
+import { entries, systemFinal, userFinal } from './entry.ts';
 
 export const trustErrors = entries({
-  'trust-missing': {
+  'trust-missing': userFinal({
     reason: 'A package is deployed only under a policy that names its publisher or its builder.',
     remedy: 'Name a policy in the binding, and give its [trust] publishers or builders.',
-    ...USER_FINAL,
-  },
-  'publisher-untrusted': {
+  }),
+  'publisher-untrusted': userFinal({
     reason: 'No publisher that the policy trusts signed the package.',
     remedy: 'Sign the package with a trusted key, or add its signer to trust.publishers.',
-    ...USER_FINAL,
-  },
-  'builder-untrusted': {
+  }),
+  'builder-untrusted': userFinal({
     reason: 'The builder that the provenance names is not trusted, or its key did not sign it.',
     remedy: 'Add the entry that idunn key show authority prints on that machine to trust.builders.',
-    ...USER_FINAL,
-  },
-  'provenance-invalid': {
+  }),
+  'provenance-invalid': userFinal({
     reason: 'The provenance cannot be read, or does not belong to the package.',
     remedy: 'Push the package again from the fleet that built it.',
-    ...USER_FINAL,
-  },
-  'source-untrusted': {
+  }),
+  'source-untrusted': userFinal({
     reason: 'The build does not come from a source and a ref that the policy lists.',
     remedy: 'Deploy another build, or add the entry to trust.sources or trust.refs.',
-    ...USER_FINAL,
-  },
-  'sbom-missing': {
+  }),
+  'sbom-missing': userFinal({
     reason: 'The policy asks for an SBOM, and no trusted signer gave one.',
     remedy: 'Push the package with --sbom FILE, or attach one with cosign attest --type cyclonedx.',
-    ...USER_FINAL,
-  },
-  'sbom-unreadable': {
+  }),
+  'sbom-unreadable': userFinal({
     reason: 'The SBOM is no CycloneDX document in JSON, or is over a limit.',
     remedy: 'Write it as CycloneDX JSON, for example with npm sbom --sbom-format cyclonedx.',
-    ...USER_FINAL,
-  },
-  'sbom-forbidden': {
+  }),
+  'sbom-forbidden': userFinal({
     reason: 'The SBOM lists a component that the policy forbids.',
     remedy: 'Build without that component, or take it out of trust.sbom.forbidden.',
-    ...USER_FINAL,
-  },
-  'trusted-root-unreadable': {
+  }),
+  'trusted-root-unreadable': userFinal({
     reason: 'The trusted root that the policy names cannot be used.',
     remedy: 'Put Sigstore’s trusted_root.json at the path in trust.trusted_root.',
-    ...USER_FINAL,
-  },
-  'policy-unreadable': {
+  }),
+  'policy-unreadable': userFinal({
     reason: 'The target’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
     remedy: 'Mend the file; idunn plan TARGET shows its faults.',
-    ...USER_FINAL,
-  },
-  'trust-lapsed': {
+  }),
+  'trust-lapsed': userFinal({
     reason: 'The build that a target serves no longer passes its policy.',
     remedy: 'Deploy a build that passes, or mend the policy.',
-    ...USER_FINAL,
-  },
-  'trust-unjudged': {
+  }),
+  'trust-unjudged': systemFinal({
     reason: 'The trusted root or the documents of a package cannot be read, so Idunn cannot judge the build.',
     remedy: 'Put back what the message names.',
-    ...SYSTEM_FINAL,
-  },
+  }),
 });

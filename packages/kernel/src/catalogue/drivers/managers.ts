@@ -1,19 +1,16 @@
-import { entries, SYSTEM_FINAL, USER_FINAL } from '../entry.ts';
+import { entries, systemFinal, userFinal } from '../entry.ts';
 
 export const managersErrors = entries({
-  'manager-unreachable': {
+  'manager-unreachable': systemFinal({
     reason: 'The process manager that the binding names in workload.driver does not answer.',
     remedy: 'Start it, or correct its address in fleet.toml. idunn doctor tries it.',
-    ...SYSTEM_FINAL,
-  },
-  'manager-name-taken': {
+  }),
+  'manager-name-taken': systemFinal({
     reason: 'The process manager already holds something under the name of a new activation.',
     remedy: 'Deploy again: each activation has a new name. Leave the names of this fleet to Idunn.',
-    ...SYSTEM_FINAL,
-  },
-  'manager-shares-group': {
+  }),
+  'manager-shares-group': userFinal({
     reason: 'The process manager gave the program no control group of its own, so its end could not be proven.',
     remedy: 'Let the manager use control groups of version 2, or choose another workload.driver.',
-    ...USER_FINAL,
-  },
+  }),
 });

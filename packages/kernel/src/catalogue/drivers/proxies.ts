@@ -1,39 +1,32 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL } from '../entry.ts';
+import { entries, systemRetryable, userFinal } from '../entry.ts';
 
 export const proxiesErrors = entries({
-  'proxy-records-unusable': {
+  'proxy-records-unusable': systemRetryable({
     reason: 'The file in which Idunn records the routes of a proxy cannot be read or written.',
     remedy: 'Free space on its disk. If the file is damaged, delete it and run idunn restart for each target.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'route-driver-unable': {
+  }),
+  'route-driver-unable': userFinal({
     reason: "The binding asks for something that the route's driver cannot do.",
     remedy: 'Change or remove the field that is named, or choose another route.driver.',
-    ...USER_FINAL,
-  },
-  'route-driver-changed': {
+  }),
+  'route-driver-changed': userFinal({
     reason: 'The target is served through one route driver, and its binding names another.',
     remedy: 'Put route.driver back. Or run idunn down TARGET and then idunn up TARGET; nothing serves in between.',
-    ...USER_FINAL,
-  },
-  'proxy-unreachable': {
+  }),
+  'proxy-unreachable': systemRetryable({
     reason: 'The proxy that carries the route is down, or does not answer Idunn.',
     remedy: 'Start the proxy, or check its table in fleet.toml. Waiting work then resumes.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'proxy-lagging': {
+  }),
+  'proxy-lagging': systemRetryable({
     reason: 'The proxy does not serve what Idunn published.',
     remedy: 'Read the log of the proxy, mend its configuration, and reload it. Waiting work then resumes.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'proxy-edited': {
+  }),
+  'proxy-edited': systemRetryable({
     reason: 'Somebody changed what Idunn keeps in the proxy.',
     remedy: 'Undo the change, or delete the edited file, and Idunn writes it again. Waiting work then resumes.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'driver-unavailable': {
+  }),
+  'driver-unavailable': userFinal({
     reason: 'The binding names a driver that cannot be used on this machine.',
     remedy: 'Run idunn doctor, which says what the driver lacks, or choose another driver.',
-    ...USER_FINAL,
-  },
+  }),
 });

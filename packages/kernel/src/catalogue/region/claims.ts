@@ -1,40 +1,33 @@
-import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_RETRYABLE } from '../entry.ts';
+import { entries, systemFinal, systemRetryable, userRetryable } from '../entry.ts';
 
 export const claimsErrors = entries({
-  'arrival-failed': {
+  'arrival-failed': systemRetryable({
     reason: 'A service of the region does not start on the machine that took it.',
     remedy: 'Read idunn logs SERVICE on that machine. Correct the cause, or deploy another build there.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'claim-not-held': {
+  }),
+  'claim-not-held': userRetryable({
     reason: "The service's claim does not name this machine, or the service is moving.",
     remedy: 'Give the command on the home that idunn status names, once the move is over.',
-    ...USER_RETRYABLE,
-  },
-  'copy-missing': {
+  }),
+  'copy-missing': systemFinal({
     reason: 'The home of a service ended before the bucket held a whole copy of its data.',
     remedy: 'Start that machine again: it takes the service back with the data on its disk.',
-    ...SYSTEM_FINAL,
-  },
-  'copy-stalled': {
+  }),
+  'copy-stalled': systemRetryable({
     reason: "A service's writes do not reach the bucket, so a failover would lose them.",
     remedy: 'Run idunn doctor on its home: it tries the bucket. Check the free disk space there.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'data-kept': {
+  }),
+  'data-kept': systemFinal({
     reason: 'A former home has data of a service with writes that may be in no copy.',
     remedy: 'Take what you need from the path in the message, then run idunn region dismiss SERVICE on that machine.',
-    ...SYSTEM_FINAL,
-  },
-  'home-fenced': {
+  }),
+  'home-fenced': systemFinal({
     reason: 'This machine stopped a service because its boot was declared ended, or because it is a copy of another.',
     remedy: 'Find out why, then reboot this machine: it takes part again as a new run.',
-    ...SYSTEM_FINAL,
-  },
-  'service-unplaced': {
+  }),
+  'service-unplaced': systemRetryable({
     reason: 'A service has no home, and no machine of the region can take it.',
     remedy:
       'Add a machine, end a drain, or install what idunn status says is missing. The service then starts by itself.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });

@@ -1,20 +1,17 @@
-import { entries, USER_FINAL } from '../entry.ts';
+import { entries, userFinal } from '../entry.ts';
 
 export const commandsErrors = entries({
-  'region-code-invalid': {
+  'region-code-invalid': userFinal({
     reason: 'The text is not the whole code of a region.',
     remedy: 'Run idunn region code on a member, and paste all that it prints.',
-    ...USER_FINAL,
-  },
-  'region-address-unusable': {
+  }),
+  'region-address-unusable': userFinal({
     reason: 'The other machines could not reach this one at that address.',
     remedy:
       'Give --address a private address of this machine, as ip address lists them, with a free :PORT if 7447 is taken.',
-    ...USER_FINAL,
-  },
-  'region-joined-already': {
+  }),
+  'region-joined-already': userFinal({
     reason: 'The machine is a member of a region, and the command needs one that is not.',
     remedy: 'Run idunn drain MACHINE and idunn region leave first.',
-    ...USER_FINAL,
-  },
+  }),
 });

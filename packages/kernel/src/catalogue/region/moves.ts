@@ -1,39 +1,32 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL } from '../entry.ts';
+import { entries, systemRetryable, userFinal } from '../entry.ts';
 
 export const movesErrors = entries({
-  'service-elsewhere': {
+  'service-elsewhere': userFinal({
     reason: 'The service has its home on another machine of the region.',
     remedy: 'Run the command on that machine, or bring the service here with idunn move.',
-    ...USER_FINAL,
-  },
-  'service-moving': {
+  }),
+  'service-moving': systemRetryable({
     reason: 'The service is arriving on this machine or leaving it.',
     remedy: 'Wait until idunn status shows its home, and run the command there.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'home-unknown': {
+  }),
+  'home-unknown': systemRetryable({
     reason: 'This boot of the machine has not read a claim that lets it run the service.',
     remedy: 'Run idunn doctor, which tries the bucket. The service starts once its claim names this machine.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'region-missing': {
+  }),
+  'region-missing': userFinal({
     reason: 'The service belongs to a region, and this machine is a member of none.',
     remedy: 'Run idunn region init or idunn region join, or take [region] out of the binding and run idunn up.',
-    ...USER_FINAL,
-  },
-  'arrival-overdue': {
+  }),
+  'arrival-overdue': systemRetryable({
     reason: 'The service did not get ready on its new machine in time.',
     remedy: 'Read idunn history and idunn logs. The region tries again, here or on another machine.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'move-interrupted': {
+  }),
+  'move-interrupted': systemRetryable({
     reason: 'A later move, a reboot or the end of the daemon interrupted the move on this machine.',
     remedy: 'Nothing: the region reads the claim again and goes on. idunn status shows where the service is.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'region-trouble': {
+  }),
+  'region-trouble': systemRetryable({
     reason: 'Something is amiss with a service or a machine of the region.',
     remedy: 'The detail says what to do; idunn status shows the region.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });

@@ -1,52 +1,43 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from '../entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from '../entry.ts';
 
 export const trafficErrors = entries({
-  'router-address-not-private': {
+  'router-address-not-private': userFinal({
     reason: 'The address of a router of the region is not an IP address of a private network with a port.',
     remedy: 'Give the machines a private network or a VPN, and set address in [region] to an IP address in it.',
-    ...USER_FINAL,
-  },
-  'router-address-unavailable': {
+  }),
+  'router-address-unavailable': userRetryable({
     reason: 'The router cannot listen on the address at which the other machines of the region reach it.',
     remedy:
       'Check that address in [region] belongs to this machine and that its port is free. The router keeps trying.',
-    ...USER_RETRYABLE,
-  },
-  'router-without-region': {
+  }),
+  'router-without-region': systemRetryable({
     reason: 'The router has not been told of its region.',
     remedy: 'Try again. The daemon tells the router whenever it connects to it.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'route-certificate-awaited': {
+  }),
+  'route-certificate-awaited': systemRetryable({
     reason: 'This machine does not have the certificate of a route of the region yet.',
     remedy: 'Wait until the home of the service has obtained it; idunn status on the home shows the order.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'service-name-taken': {
+  }),
+  'service-name-taken': userRetryable({
     reason: 'A service of this machine alone has the name of a service of the region, and keeps its route here.',
     remedy:
       'To keep only the one of the region, run idunn remove NAME on this machine and delete its binding. ' +
       'To keep both, deploy the local one under another target name first.',
-    ...USER_RETRYABLE,
-  },
-  'request-without-home': {
+  }),
+  'request-without-home': systemRetryable({
     reason: 'No machine of the region runs this service at the moment. The request was not carried out.',
     remedy: 'Send the request again. Run idunn status to see what the service waits for.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'request-passed-too-often': {
+  }),
+  'request-passed-too-often': systemRetryable({
     reason: 'The service moved again while the request followed it. The request was not carried out.',
     remedy: 'Send the request again.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'request-home-unreachable': {
+  }),
+  'request-home-unreachable': systemRetryable({
     reason: 'The machine that runs this service does not answer. The request was not carried out.',
     remedy: 'Send the request again. Run idunn status to see the machines of the region.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'request-home-lost': {
+  }),
+  'request-home-lost': systemRetryable({
     reason: 'The machine that runs this service stopped answering. The request may have been carried out.',
     remedy: 'Send the request again if that is safe. Run idunn status to see the machines of the region.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });

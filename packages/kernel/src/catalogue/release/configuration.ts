@@ -1,142 +1,116 @@
-import { entries, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from '../entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from '../entry.ts';
 
 export const configurationErrors = entries({
-  'configuration-invalid': {
+  'configuration-invalid': userFinal({
     reason: 'Configuration files have faults of several kinds.',
     remedy: 'Correct each listed line, then run the command again.',
-    ...USER_FINAL,
-  },
-  'toml-syntax': {
+  }),
+  'toml-syntax': userFinal({
     reason: 'A file is not valid TOML.',
     remedy: 'Correct the shown line; run idunn plan to check the file again.',
-    ...USER_FINAL,
-  },
-  'unknown-field': {
+  }),
+  'unknown-field': userFinal({
     reason: 'A file has a field that its schema does not know.',
     remedy:
       'Remove the field or correct its spelling; docs/recipe.md, docs/binding.md and docs/fleet.md list every field.',
-    ...USER_FINAL,
-  },
-  'missing-field': {
+  }),
+  'missing-field': userFinal({
     reason: 'A file lacks a field that its schema requires.',
     remedy: 'Add the named field to the shown table.',
-    ...USER_FINAL,
-  },
-  'invalid-value': {
+  }),
+  'invalid-value': userFinal({
     reason: 'A field has a value that its schema does not accept.',
     remedy: 'Correct the value of the shown field.',
-    ...USER_FINAL,
-  },
-  'duplicate-name': {
+  }),
+  'duplicate-name': userFinal({
     reason: 'Two entries that must differ have the same name.',
     remedy: 'Rename one of the two shown entries.',
-    ...USER_FINAL,
-  },
-  'undefined-reference': {
+  }),
+  'undefined-reference': userFinal({
     reason: 'A field names something that the file does not declare.',
     remedy: 'Declare what is named, or correct the name.',
-    ...USER_FINAL,
-  },
-  'feature-not-yet-supported': {
+  }),
+  'feature-not-yet-supported': userFinal({
     reason: 'The configuration asks for a feature that this version does not act on.',
     remedy: 'Remove the named feature, or wait for the version that supports it.',
-    ...USER_FINAL,
-  },
-  'no-health-contract': {
+  }),
+  'no-health-contract': userFinal({
     reason: 'A recipe declares no health contract, so nothing could ever show that the service is ready.',
     remedy: 'Add a [health] table to the recipe.',
-    ...USER_FINAL,
-  },
-  'not-admitted': {
+  }),
+  'not-admitted': userFinal({
     reason: 'The recipe asks for something that the binding does not admit.',
     remedy: 'Have the operator add the grant to the binding, or remove the request from the recipe.',
-    ...USER_FINAL,
-  },
-  'not-requested': {
+  }),
+  'not-requested': userFinal({
     reason: 'The binding binds state, an endpoint or a route that the recipe does not declare.',
     remedy: 'Declare it in the recipe, or remove it from the binding.',
-    ...USER_FINAL,
-  },
-  'target-mismatch': {
+  }),
+  'target-mismatch': userFinal({
     reason: 'The recipe and the binding name different targets.',
     remedy: 'Make the binding name the recipe of its own target, or correct the target in the recipe.',
-    ...USER_FINAL,
-  },
-  'node-mismatch': {
+  }),
+  'node-mismatch': userFinal({
     reason: 'The binding places its target on a machine that the fleet does not have.',
     remedy: 'Correct node in the binding, or add that machine with idunn machine add NAME.',
-    ...USER_FINAL,
-  },
-  'steward-unusable': {
+  }),
+  'steward-unusable': userFinal({
     reason: 'The binding’s steward is not an account that may freeze deployments.',
     remedy: 'Name the login of an existing account other than root, or take the steward out of the binding.',
-    ...USER_FINAL,
-  },
-  'steward-store-overlaps': {
+  }),
+  'steward-store-overlaps': userFinal({
     reason: 'The directory of a steward’s store overlaps one that the steward does not own alone.',
     remedy: 'Give the steward’s store a directory of its own, owned by the steward and apart from all others.',
-    ...USER_FINAL,
-  },
-  'state-roots-overlap': {
+  }),
+  'state-roots-overlap': userFinal({
     reason: 'Two directories that must be apart are the same directory or one is inside the other.',
     remedy: 'Give the target a state root of its own in its binding.',
-    ...USER_FINAL,
-  },
-  'configuration-unreadable': {
+  }),
+  'configuration-unreadable': userRetryable({
     reason: 'A configuration file or directory cannot be read.',
     remedy: 'Create the file, correct its permissions or save it as UTF-8, then run the command again.',
-    ...USER_RETRYABLE,
-  },
-  'host-program-missing': {
+  }),
+  'host-program-missing': userRetryable({
     reason: 'A program that the binding admits is not an executable file on this machine.',
     remedy: 'Install the program, or correct its path in the binding.',
-    ...USER_RETRYABLE,
-  },
-  'port-taken': {
+  }),
+  'port-taken': userRetryable({
     reason: 'Another program is listening on the route’s port.',
     remedy: 'End that program, or name another port under [route] of the binding.',
-    ...USER_RETRYABLE,
-  },
-  'port-forbidden': {
+  }),
+  'port-forbidden': userRetryable({
     reason: 'The user that Idunn runs as may not listen on the port of the route.',
     remedy:
       'Run idunn setup, which allows the port to every user through sudo (sysctl ' +
       'net.ipv4.ip_unprivileged_port_start=PORT), or name a port from 1024 on under [route] of the binding.',
-    ...USER_RETRYABLE,
-  },
-  'end-not-provable': {
+  }),
+  'end-not-provable': userRetryable({
     reason: 'Nothing on this machine would prove that every process of the program has ended.',
     remedy:
       'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes); or, if the program never ' +
       'starts another process, write single_process = true under [workload] of its binding.',
-    ...USER_RETRYABLE,
-  },
-  'host-directory-unreadable': {
+  }),
+  'host-directory-unreadable': systemRetryable({
     reason: 'A directory of the host that planning must compare could not be read.',
     remedy: 'Correct the permissions of the directory, or choose another one in the binding.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'state-root-untrusted': {
+  }),
+  'state-root-untrusted': userRetryable({
     reason: 'A user other than root could replace the state root of a workload that has users of its own.',
     remedy:
       'Move the state below directories that belong to root and are writable only by root, such as /srv or ' +
       '/var/lib, and name it in the binding.',
-    ...USER_RETRYABLE,
-  },
-  'fleet-untrusted': {
+  }),
+  'fleet-untrusted': userRetryable({
     reason: 'A file or directory of the fleet belongs to another user, or another user may write it.',
     remedy:
       'Run Idunn as the user whose fleet it is. If it is yours, check what the files say, then give the named path to yourself or root (chown) and close it to others (chmod go-w).',
-    ...USER_RETRYABLE,
-  },
-  'secret-unusable': {
+  }),
+  'secret-unusable': userRetryable({
     reason: 'A secret file that the binding names is missing or a link, or another user can read or replace it.',
     remedy: 'Create the secret file in a directory that no other user may write, and run chmod 600 on it.',
-    ...USER_RETRYABLE,
-  },
-  'signer-missing': {
+  }),
+  'signer-missing': userRetryable({
     reason: 'The target has no enrolled service signer on this machine.',
     remedy: 'Run idunn key create on the target; if it has an unusable key, fix the cause in the message.',
-    ...USER_RETRYABLE,
-  },
+  }),
 });

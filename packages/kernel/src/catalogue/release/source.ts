@@ -1,217 +1,176 @@
-import { entries, SYSTEM_FINAL, SYSTEM_RETRYABLE, USER_FINAL, USER_RETRYABLE } from '../entry.ts';
+import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from '../entry.ts';
 
 export const sourceErrors = entries({
-  'ref-not-admitted': {
+  'ref-not-admitted': userFinal({
     reason: 'The requested ref or commit is not the one that the binding admits.',
     remedy: 'Deploy the admitted ref without naming another one, or change the source table of the binding.',
-    ...USER_FINAL,
-  },
-  'authorization-not-asked': {
+  }),
+  'authorization-not-asked': userFinal({
     reason: 'The binding of the target does not select its commits by signed authorization.',
     remedy: 'Set source.selection = "signed-authorization" and source.authorizers in the binding.',
-    ...USER_FINAL,
-  },
-  'authorization-missing': {
+  }),
+  'authorization-missing': userRetryable({
     reason: 'No release of the target is authorized by a key that the binding names.',
     remedy: 'Run idunn authorize TARGET --commit ID with a key that source.authorizers of the binding names.',
-    ...USER_RETRYABLE,
-  },
-  'authorization-key-unknown': {
+  }),
+  'authorization-key-unknown': userFinal({
     reason: 'A release authorization is not signed by a key that the binding names.',
     remedy: 'Sign it with an admitted key, or add the key that idunn key show prints to source.authorizers.',
-    ...USER_FINAL,
-  },
-  'authorization-not-yet-valid': {
+  }),
+  'authorization-not-yet-valid': userRetryable({
     reason: 'A release authorization is not valid yet.',
     remedy: 'Wait until the moment that it names, or authorize the release again.',
-    ...USER_RETRYABLE,
-  },
-  'authorization-expired': {
+  }),
+  'authorization-expired': userFinal({
     reason: 'A release authorization is not valid any more.',
     remedy: 'Run idunn authorize TARGET --commit ID to authorize the release again.',
-    ...USER_FINAL,
-  },
-  'authorization-superseded': {
+  }),
+  'authorization-superseded': userFinal({
     reason: 'Idunn has already accepted a later authorization of this key for the target.',
     remedy: 'Run idunn authorize TARGET --list, and authorize again with a higher sequence.',
-    ...USER_FINAL,
-  },
-  'authorization-build-mismatch': {
+  }),
+  'authorization-build-mismatch': userFinal({
     reason: 'The sealed build is not the one that the release authorization names.',
     remedy: 'Check which inputs differ from where the build was made, or have this build authorized.',
-    ...USER_FINAL,
-  },
-  'source-unreachable': {
+  }),
+  'source-unreachable': systemRetryable({
     reason: 'The source repository could not be read.',
     remedy: 'Check the origin in the binding with git ls-remote, then deploy again.',
-    ...SYSTEM_RETRYABLE,
-  },
-  'source-access-denied': {
+  }),
+  'source-access-denied': userRetryable({
     reason: 'The origin does not let Idunn in: it wants a deploy key or token, or refuses the one that it got.',
     remedy: 'Name deploy_key or token in the binding, and let that credential read the repository.',
-    ...USER_RETRYABLE,
-  },
-  'source-credential-invalid': {
+  }),
+  'source-credential-invalid': userFinal({
     reason: 'The secret is no deploy key or token that Idunn can use.',
     remedy: 'Store a private key without a passphrase, or a token of one line, with idunn secret set.',
-    ...USER_FINAL,
-  },
-  'source-host-key-unknown': {
+  }),
+  'source-host-key-unknown': userFinal({
     reason: 'The binding pins no host key for an ssh origin.',
     remedy:
       'Compare the fingerprint with the one that the server’s owner publishes, then add host_keys to the binding.',
-    ...USER_FINAL,
-  },
-  'source-host-key-changed': {
+  }),
+  'source-host-key-changed': userFinal({
     reason: 'An ssh origin has none of the pinned host keys: its key was replaced, or another machine answers.',
     remedy: 'Ask the server’s owner for the fingerprint. Change host_keys in the binding only if it is the one shown.',
-    ...USER_FINAL,
-  },
-  'source-redirected': {
+  }),
+  'source-redirected': userFinal({
     reason: 'The origin redirects to another server, or to something that is no repository.',
     remedy:
       'If you trust the new address, write it as the origin in the binding. A sign-in page means that a token is needed.',
-    ...USER_FINAL,
-  },
-  'push-not-admitted': {
+  }),
+  'push-not-admitted': userFinal({
     reason: 'The binding does not allow commits to be pushed.',
     remedy: 'Add push = true to [source] of the binding, or push the commit to the origin and deploy without --from.',
-    ...USER_FINAL,
-  },
-  'push-repository-unusable': {
+  }),
+  'push-repository-unusable': userFinal({
     reason: 'The directory of --from is no Git repository, or does not have the commit.',
     remedy: 'Name a clone with --from, and one of its branches, tags or commits with --ref.',
-    ...USER_FINAL,
-  },
-  'push-dirty': {
+  }),
+  'push-dirty': userFinal({
     reason: 'The clone has changes that are not committed, and so would not be deployed.',
     remedy: 'Commit the changes, or put them aside with git stash.',
-    ...USER_FINAL,
-  },
-  'push-invalid': {
+  }),
+  'push-invalid': userRetryable({
     reason: 'What was pushed is not the whole commit; nothing of it is kept.',
     remedy: 'Run git fsck in the clone, then repeat the command.',
-    ...USER_RETRYABLE,
-  },
-  'pushes-too-large': {
+  }),
+  'pushes-too-large': userFinal({
     reason: 'The pushed commits of the target would take more room than its binding allows.',
     remedy: 'Raise source.push_max_bytes in the binding, or delete the directory that is named and push again.',
-    ...USER_FINAL,
-  },
-  'pushes-damaged': {
+  }),
+  'pushes-damaged': systemFinal({
     reason: 'The files that keep the pushed commits of a target are damaged.',
     remedy: 'Delete the directory that is named, and push again. Sealed releases are not affected.',
-    ...SYSTEM_FINAL,
-  },
-  'source-ref-missing': {
+  }),
+  'source-ref-missing': userRetryable({
     reason: 'The source repository does not have the admitted ref.',
     remedy: 'Push the ref to the origin, or correct ref in the binding.',
-    ...USER_RETRYABLE,
-  },
-  'source-commit-missing': {
+  }),
+  'source-commit-missing': userRetryable({
     reason: 'The admitted ref does not contain the selected commit.',
     remedy: 'Push the commit to the admitted ref, or select another commit.',
-    ...USER_RETRYABLE,
-  },
-  'minimum-revision-unproven': {
+  }),
+  'minimum-revision-unproven': userFinal({
     reason: 'The selected commit does not descend from the minimum revision of the binding.',
     remedy: 'Deploy a commit that descends from minimum_revision, or change minimum_revision in the binding.',
-    ...USER_FINAL,
-  },
-  'recipe-missing': {
+  }),
+  'recipe-missing': userFinal({
     reason: 'The selected commit has no recipe at the path that the binding names.',
     remedy: 'Commit the recipe, or correct source.recipe in the binding.',
-    ...USER_FINAL,
-  },
-  'recipe-too-large': {
+  }),
+  'recipe-too-large': userFinal({
     reason: 'The recipe is larger than the limit.',
     remedy: 'Shorten the recipe file.',
-    ...USER_FINAL,
-  },
-  'submodule-not-admitted': {
+  }),
+  'submodule-not-admitted': userFinal({
     reason: 'The selected tree holds a submodule for which the binding admits no origin.',
     remedy: 'Add a [[source.submodule]] with path, origin and ref to the binding, or vendor the submodule.',
-    ...USER_FINAL,
-  },
-  'source-shallow': {
+  }),
+  'source-shallow': userRetryable({
     reason: 'The source repository is shallow, so that the ancestry of its commits cannot be proven.',
     remedy: 'Run git fetch --unshallow in the origin, or name a whole repository as the origin.',
-    ...USER_RETRYABLE,
-  },
-  'source-origin-foreign': {
+  }),
+  'source-origin-foreign': userFinal({
     reason: 'A local origin belongs to a user that the source reader does not trust.',
     remedy: 'Name the owner in source.origin_owners of fleet.toml, or give the repository to the reading user.',
-    ...USER_FINAL,
-  },
-  'source-closed': {
+  }),
+  'source-closed': userRetryable({
     reason: 'The user that reads repositories cannot enter a local origin, or read what is in it.',
     remedy:
       'Grant access with setfacl -m u:READER:x DIRECTORY, or set source.reader in fleet.toml to a user who has it.',
-    ...USER_RETRYABLE,
-  },
-  'reader-unusable': {
+  }),
+  'reader-unusable': userRetryable({
     reason: 'There is no unprivileged user that could read repositories for the daemon.',
     remedy:
       'Create the user with useradd --system, let it pass to the cache directory, or correct source in fleet.toml.',
-    ...USER_RETRYABLE,
-  },
-  'workload-user-unusable': {
+  }),
+  'workload-user-unusable': userRetryable({
     reason: 'The program cannot run as the user or group that the binding names.',
     remedy:
       'Create the user (idunn setup or useradd --system), give each target its own, run the daemon as root, or leave it out.',
-    ...USER_RETRYABLE,
-  },
-  'state-group-unusable': {
+  }),
+  'state-group-unusable': userRetryable({
     reason: 'The state group of the binding is not, by name and number, a group of this machine.',
     remedy: 'Correct name and gid of state.group: getent group NAME tells both.',
-    ...USER_RETRYABLE,
-  },
-  'source-commit-malformed': {
+  }),
+  'source-commit-malformed': userFinal({
     reason: 'The selected commit is not one that git itself would write.',
     remedy: 'Run git fsck in the origin, commit the tree again, and deploy that commit.',
-    ...USER_FINAL,
-  },
-  'source-tree-malformed': {
+  }),
+  'source-tree-malformed': userFinal({
     reason: 'The selected tree is not one that git itself would write.',
     remedy: 'Run git fsck in the origin, commit the files again with git, and deploy that commit.',
-    ...USER_FINAL,
-  },
-  'source-object-altered': {
+  }),
+  'source-object-altered': systemFinal({
     reason: 'The object cache returned content that does not match the object’s id.',
     remedy: 'Check the disk with idunn doctor, remove the object cache of the target, and deploy again.',
-    ...SYSTEM_FINAL,
-  },
-  'source-names-collide': {
+  }),
+  'source-names-collide': userFinal({
     reason: 'Two names of one directory differ only by case, composition or code points that cannot be seen.',
     remedy: 'Rename one of them in the repository, or set source.colliding_names = "keep" in the binding.',
-    ...USER_FINAL,
-  },
-  'source-lfs-pointers': {
+  }),
+  'source-lfs-pointers': userFinal({
     reason: 'The selected tree holds pointers to files in large-file storage, which is not read.',
     remedy:
       'Bring the files in as external_input entries of the recipe, or set source.lfs_pointers = "keep" in the binding.',
-    ...USER_FINAL,
-  },
-  'source-path-unsafe': {
+  }),
+  'source-path-unsafe': userFinal({
     reason: 'The selected tree holds a path that cannot be copied safely.',
     remedy: 'Rename the file in the repository.',
-    ...USER_FINAL,
-  },
-  'source-link-leaves-tree': {
+  }),
+  'source-link-leaves-tree': userFinal({
     reason: 'The selected tree holds a symbolic link that leads outside the tree.',
     remedy:
       'Replace the link by a file, or make it lead inside the repository. If the build does not need it, set ' +
       'source.outside_links = "omit" in the binding.',
-    ...USER_FINAL,
-  },
-  'source-too-large': {
+  }),
+  'source-too-large': userFinal({
     reason: 'The selected tree is larger than the limit.',
     remedy: 'Remove large files from the repository, and bring them in as external_input entries.',
-    ...USER_FINAL,
-  },
-  'stage-mismatch': {
+  }),
+  'stage-mismatch': systemRetryable({
     reason: 'The staged copy is not the exact tree of the plan.',
     remedy: 'Run idunn doctor to check the disk of the cache directory, then deploy again.',
-    ...SYSTEM_RETRYABLE,
-  },
+  }),
 });
