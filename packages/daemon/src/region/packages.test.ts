@@ -97,7 +97,13 @@ function dying({ options }: PackageMachine, count: number) {
   const { context, drivers, bucket } = options;
   const mover = async () => mortal(await drivers.mover());
   const own = { ...context, fleet: mortal(context.fleet), secrets: mortal(context.secrets) };
-  return createPackages({ ...options, context: own, bucket: mortal(bucket), drivers: { ...drivers, mover } });
+  return createPackages({
+    ...options,
+    context: own,
+    records: mortal(options.records),
+    bucket: mortal(bucket),
+    drivers: { ...drivers, mover },
+  });
 }
 
 test('a death after any step of storing or installing is mended by a repeat', options, async (t) => {
