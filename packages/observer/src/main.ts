@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { messageOf, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { type ObserverProgram, startProgram } from './program.ts';
 
 /**
@@ -23,8 +23,6 @@ function end(because: string, exitCode: number): never {
   process.stderr.write(`${because}\n`);
   process.exit(exitCode);
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function options(): { activationDirectory: string; storeDirectory: string; socketDirectory: string } {
   try {

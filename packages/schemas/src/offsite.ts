@@ -64,7 +64,6 @@ export const offsiteRestore = z.object({
 });
 
 export type OffsiteInitRequest = z.infer<typeof offsiteInitRequest>;
-export type OffsiteBackupRequest = z.infer<typeof offsiteBackupRequest>;
 export type StoredBackup = z.infer<typeof storedBackup>;
 export type Offsite = z.infer<typeof offsite>;
 export type OffsiteFetched = z.infer<typeof offsiteFetched>;

@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { reasonShape } from './command.ts';
 
 export const routeMaintenanceRequest = z.strictObject({ ...reasonShape, on: z.boolean() });
-export type RouteMaintenanceRequest = z.infer<typeof routeMaintenanceRequest>;
 
 /** Who turned maintenance on, when and why. */
 export const inMaintenance = z.object({ since: z.string(), actor: z.string(), reason: z.exactOptional(z.string()) });

@@ -16,7 +16,6 @@ export const planRecordSchema = z
     plan: z.union([named<Plan>('idunn.plan/v1'), named<StaticPlan>('idunn.static-plan/v1')]),
   })
   .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names');
-export type PlanRecord = z.infer<typeof planRecordSchema>;
 
 /** A sealed release as it is expected to run under its plan; the key is the digest of what is published (I2, I4). */
 export const incarnationRecordSchema = z

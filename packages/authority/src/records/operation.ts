@@ -63,7 +63,6 @@ export const setAsideSchema = z.strictObject({
   transaction: nameSchema,
   at: momentSchema,
 });
-export type SetAsideRecord = z.infer<typeof setAsideSchema>;
 
 /** One launch that this authority issued. A lease holder without such a record is unknown to Idunn. */
 export const activationSchema = z.strictObject({

@@ -13,6 +13,7 @@ import {
   decodeJson,
   isDigest,
   loadKeyFile,
+  messageOf,
   type Refusal,
   type SigningKey,
   signReleaseAuthorization,
@@ -139,7 +140,7 @@ async function envelopeOf(file: string): Promise<Answer<SentEnvelope>> {
     const { line, column, because } = json.fault;
     return unusable(`${file}:${line}:${column} holds no envelope: ${because}`);
   } catch (error) {
-    return unusable(`${file} holds no envelope: ${error instanceof Error ? error.message : String(error)}`);
+    return unusable(`${file} holds no envelope: ${messageOf(error)}`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { decodeText, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type Clearance,
   newGeneration,
@@ -111,7 +111,7 @@ function readPhases(directory: string): Outcome<ReadonlyMap<string, string>> {
       texts.set(phase, decoded.text);
     }
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     return refused(refusal('ladder-file-unreadable', `${directory} cannot be read: ${why}.`));
   }
   if (texts.has('release')) return ok(texts);

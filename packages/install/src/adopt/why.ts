@@ -1,5 +1,5 @@
 import type { RefusalAnswer } from '@idunn/client';
-import { type Code, catalogue } from '@idunn/kernel';
+import { type Code, catalogue, messageOf } from '@idunn/kernel';
 
 export interface Declined {
   readonly ok: false;
@@ -15,5 +15,4 @@ export const decline = (code: Code, reason: string, remedy: string = catalogue[c
 export const unsupported = (reason: string, remedy: string): Declined => decline('adopt-unsupported', reason, remedy);
 
 /** Converts an error thrown by an effect into a refusal. */
-export const failure = (error: unknown): Declined =>
-  decline('adopt-step-failed', `${error instanceof Error ? error.message : String(error)}.`);
+export const failure = (error: unknown): Declined => decline('adopt-step-failed', `${messageOf(error)}.`);

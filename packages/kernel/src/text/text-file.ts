@@ -1,3 +1,4 @@
+import { messageOf } from '../errors.ts';
 import { readPlainFile } from '../system/plain-file.ts';
 import { type DecodedText, decodeText } from './decode.ts';
 
@@ -13,7 +14,7 @@ export async function readTextFile(file: string): Promise<DecodedText | null> {
     const bytes = await readPlainFile(file, { limitBytes: LIMIT_BYTES, followLink: true });
     return bytes === null ? null : decodeText(bytes);
   } catch (error) {
-    const because = error instanceof Error ? error.message : String(error);
+    const because = messageOf(error);
     return { fault: { line: 1, column: 1, shown: '', because } };
   }
 }

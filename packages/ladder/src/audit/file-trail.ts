@@ -1,7 +1,7 @@
 import { closeSync, constants, createReadStream, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
-import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { digestBytes, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { chained, EMPTY_LOG, type Head, readLine, type Verdict, verifyLines } from './chain.ts';
 import type { AuditDraft, AuditLine, AuditTrail } from './port.ts';
 
@@ -36,7 +36,7 @@ export function openFileTrail(file: string): FileTrail {
           lock.exec('ROLLBACK');
         }
       } catch (error) {
-        return unwritable(file, error instanceof Error ? error.message : String(error));
+        return unwritable(file, messageOf(error));
       }
     },
     verify: () => verifyLines(createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, messageOf, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { exists, removeTree } from '../bundle/files.ts';
 import { RefusedError } from '../bundle/refused-error.ts';
 import { walk } from '../bundle/walk.ts';
@@ -96,7 +96,7 @@ async function watermarkOf(directory: string): Promise<Evidence<Watermark>> {
     }
     return seen({ mark: `${Math.floor(newestMs * 1_000)}`, magnitude: { files } });
   } catch (error) {
-    return unknown(error instanceof Error ? error.message : String(error));
+    return unknown(messageOf(error));
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import type { KubeAnswer, KubeApi, KubeRequest } from './api.ts';
 
@@ -41,7 +41,7 @@ export async function ask(api: KubeApi, request: KubeRequest): Promise<Asked> {
   try {
     answer = await api.request(request);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     return { kind: 'refused', refusal: refusal('cluster-unreachable', `${api.server} gave no answer: ${why}.`) };
   }
   return sort(request, answer);

@@ -1,11 +1,11 @@
-import { type Outcome, refusal } from '@idunn/kernel';
+import { messageOf, type Outcome, refusal } from '@idunn/kernel';
 import { type Auditing, record } from '../audit/record.ts';
 import { type Clearance, requireCovers } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
 import type { Placed, ReleaseChanges, ReleaseOperations } from './port.ts';
 
 /** The message of an error that a started change threw. */
-const faultOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const faultOf = (error: unknown): string => messageOf(error);
 
 /**
  * Performs one change, if `covered` (the result of a clearance check) allows it. It records the intent, makes the

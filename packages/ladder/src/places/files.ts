@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 /** A file's raw bytes. The caller decodes them and reports any faults. */
 export async function readBytes(file: string): Promise<Outcome<Uint8Array>> {
@@ -17,7 +17,7 @@ export async function readBytesIfAny(file: string): Promise<Outcome<Uint8Array |
     return ok(await readFile(file));
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return ok(null);
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     return refused(refusal('ladder-file-unreadable', `${file} cannot be read: ${why}.`));
   }
 }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip, createGzip } from 'node:zlib';
-import { canonicalJson } from '@idunn/kernel';
+import { canonicalJson, messageOf } from '@idunn/kernel';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import { artifactsOf } from './shelf.ts';
 
@@ -83,7 +83,7 @@ export class ArchiveReader implements AsyncDisposable {
 
   async #next(): Promise<Uint8Array> {
     const next = await this.#chunks.next().catch((cause: unknown) => {
-      throw new BrokenArchive(cause instanceof Error ? cause.message : String(cause), { cause });
+      throw new BrokenArchive(messageOf(cause), { cause });
     });
     if (next.done === true) throw new BrokenArchive('it ends early');
     return next.value;

@@ -1,6 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import type { LaunchDocument } from '../launch/document.ts';
-import { readAudience } from '../launch/document.ts';
+import { type LaunchDocument, readAudience } from '../launch/document.ts';
 import { type Envelope, type KeyPair, readEnvelope, signEnvelope, signedBy } from '../words/envelope.ts';
 import type { JsonObject } from '../words/json.ts';
 import { FieldReader } from '../words/shape.ts';
@@ -13,8 +12,6 @@ export type Incoming =
   | { readonly type: 'relinquish'; readonly epoch: number; readonly termMs: number | null }
   | { readonly type: 'withdraw'; readonly relinquishId: string }
   | { readonly type: 'grant'; readonly stateId: string; readonly epoch: number };
-
-export type IncomingType = Incoming['type'];
 
 /** A verified message, with the fields of its header. */
 export interface Received {

@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads';
+import { messageOf } from '../../errors.ts';
 import { MAX_WAITING } from '../limits.ts';
 import { type CommitResult, StoreFault } from '../port.ts';
 import type { OperationName, Operations, ThreadAnswer, ThreadData, ThreadMessage, ThreadRequest } from './protocol.ts';
@@ -77,7 +78,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
       }
     });
     worker.on('error', (cause) => {
-      const because = `The record store's thread failed: ${cause instanceof Error ? cause.message : String(cause)}.`;
+      const because = `The record store's thread failed: ${messageOf(cause)}.`;
       lose(because);
       reject(new StoreFault('store-unreadable', because, { cause }));
     });

@@ -1,3 +1,4 @@
+import { messageOf } from '../../errors.ts';
 import { StoreFault } from '../port.ts';
 
 const SQLITE_BUSY = 5;
@@ -35,5 +36,3 @@ export function readFault(cause: unknown): StoreFault {
   if (cause instanceof StoreFault) return cause;
   return new StoreFault('store-unreadable', `The record store cannot be read: ${messageOf(cause)}.`, { cause });
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
