@@ -2,16 +2,15 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { given, until } from '@idunn/kernel/testing';
 import type { BlobBucket } from '@idunn/region';
 import {
   CopyingMachine,
   DatabaseCopier,
-  given,
   markOf,
   NO_LITESTREAM,
   NO_MINIO,
   startMinio,
-  until,
 } from '@idunn/replication/testing';
 import { tryLitestream } from './lib/copies/litestream.ts';
 import { Load, withDatabase } from './lib/copies/load.ts';

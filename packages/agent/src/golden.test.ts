@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { createProcessDriver, createSqliteLease, openKeyring } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { given, until } from '@idunn/kernel/testing';
 import { readReleaseRecord, releaseDirectory, type StateContract } from '@idunn/release';
-import { given, until } from '@idunn/replication/testing';
 import { openHome, readEnrolment } from './home.ts';
 import { linuxSystem } from './linux.ts';
 

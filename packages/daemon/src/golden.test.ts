@@ -17,6 +17,7 @@ import {
   systemClock,
   systemTimers,
 } from '@idunn/kernel';
+import { given } from '@idunn/kernel/testing';
 import { OBSERVER_KINDS } from '@idunn/observer';
 import {
   heldPackage,
@@ -28,7 +29,6 @@ import {
   stagePaths,
   stagesDirectory,
 } from '@idunn/release';
-import { given } from '@idunn/replication/testing';
 import { pino } from 'pino';
 import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';

@@ -4,7 +4,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { promisify } from 'node:util';
-import { LITESTREAM, until } from '@idunn/replication/testing';
+import { until } from '@idunn/kernel/testing';
+import { LITESTREAM } from '@idunn/replication/testing';
 import { Load } from './load.ts';
 
 const SYNC_TRIES = 10;

@@ -8,6 +8,7 @@ import { mustSee } from '@idunn/authority/testing';
 import { openKeyring } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { absent, type Shape, seen } from '@idunn/kernel';
+import { given } from '@idunn/kernel/testing';
 import {
   type BlobBucket,
   beatSchema,
@@ -21,7 +22,7 @@ import {
 } from '@idunn/region';
 import { releaseDirectory } from '@idunn/release';
 import { PACKAGE_KEYS } from '@idunn/replication/packages';
-import { CopyingMachine, fetchManifest, given, importSecrets } from '@idunn/replication/testing';
+import { CopyingMachine, fetchManifest, importSecrets } from '@idunn/replication/testing';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from '../testing/golden.ts';
 import { PackageMachines } from '../testing/package-machines.ts';
 

@@ -1,3 +1,4 @@
+export { given, until } from './answers.ts';
 export * from './databases.ts';
 export { FakeTime } from './fake-time.ts';
 export { checkGolden } from './golden.ts';

@@ -15,10 +15,10 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, type TestContext, test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
-import { asProgram, PECULIAR } from '@idunn/kernel/testing';
+import { asProgram, given, PECULIAR, until } from '@idunn/kernel/testing';
 import type { BlobBucket, Copy, InstallRequest } from '@idunn/region';
 import { NO_MINIO, startMinio } from '../s3/testing/minio.ts';
-import { CopyingMachine, given, type MachineOptions, markOf, RELEASE, until } from './testing/machine.ts';
+import { CopyingMachine, type MachineOptions, markOf, RELEASE } from './testing/machine.ts';
 
 const minio = NO_MINIO ? null : await startMinio({ after });
 const needs = { skip: NO_MINIO };

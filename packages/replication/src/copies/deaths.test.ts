@@ -4,8 +4,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
+import { given } from '@idunn/kernel/testing';
 import { NO_MINIO, startMinio } from '../s3/testing/minio.ts';
-import { CopyingMachine, given, markOf, RELEASE } from './testing/machine.ts';
+import { CopyingMachine, markOf, RELEASE } from './testing/machine.ts';
 
 const STORES = [
   { id: 'main', kind: 'sqlite', path: 'shop.db' },

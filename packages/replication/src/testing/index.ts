@@ -1,4 +1,4 @@
-export { CopyingMachine, given, markOf, until } from '../copies/testing/machine.ts';
+export { CopyingMachine, markOf } from '../copies/testing/machine.ts';
 export { DatabaseCopier } from '../database-copies/driver.ts';
 export { cleanBucket } from '../packages/collect.ts';
 export { fetchManifest } from '../packages/fetch.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { digestBytes, type Evidence, type Outcome, ok, type Refusal, systemClock, systemTimers } from '@idunn/kernel';
+import { digestBytes, ok, type Refusal, systemClock, systemTimers } from '@idunn/kernel';
+import { until } from '@idunn/kernel/testing';
 import type { BlobBucket, Mark } from '@idunn/region';
 import type { StateStore } from '@idunn/release';
 import { createFileCopies } from '../../file-copies/index.ts';
@@ -11,19 +11,6 @@ import type { CopiesDriver, CopiesOptions } from '../options.ts';
 
 export const RELEASE = digestBytes(Buffer.from('release'));
 export const markOf = (stamp: number, marker: string | null = null): Mark => ({ stamp, marker, release: RELEASE });
-
-export function given<T>(answer: Outcome<T> | Evidence<T>): T {
-  assert.ok('value' in answer, JSON.stringify(answer));
-  return answer.value;
-}
-
-export async function until(what: string, holds: () => unknown, withinMs = 120_000): Promise<void> {
-  const dueMs = performance.now() + withinMs;
-  while (!(await holds())) {
-    assert.ok(performance.now() < dueMs, `never: ${what}`);
-    await pause(10);
-  }
-}
 
 export interface MachineOptions extends Partial<CopiesOptions> {
   readonly stores?: readonly StateStore[];

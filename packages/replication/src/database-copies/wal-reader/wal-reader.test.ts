@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { systemClock, systemTimers, type Timers } from '@idunn/kernel';
-import { until } from '../../copies/testing/machine.ts';
+import { until } from '@idunn/kernel/testing';
 import { type CutOrder, LOG_LIMIT_BYTES } from './protocol.ts';
 import { WalReader } from './wal-reader.ts';
 
