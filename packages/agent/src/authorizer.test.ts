@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { linuxSystem } from '@idunn/host';
 import { absent, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { faultsOf, type HostQuestions, type Plan } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { openHome } from './home.ts';
-import { linuxSystem } from './linux.ts';
 
 /** It names /usr/bin/node, the state /srv/ghostlight and the secret file below. Nothing of them is opened. */
 const plan = JSON.parse(

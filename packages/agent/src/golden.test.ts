@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createProcessDriver, createSqliteLease, openKeyring } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
+import { linuxSystem } from '@idunn/host';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given, until } from '@idunn/kernel/testing';
 import { readReleaseRecord, releaseDirectory, type StateContract } from '@idunn/release';
 import { openHome, readEnrolment } from './home.ts';
-import { linuxSystem } from './linux.ts';
 
 const edges = { clock: systemClock(), timers: systemTimers, ids: randomIds };
 const unused = (): never => assert.fail('nothing is started');

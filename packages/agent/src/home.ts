@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import type { HostSystem, SystemEnvironment } from '@idunn/host';
 import {
   type Clock,
   decodeJson,
@@ -15,13 +16,12 @@ import {
 import type { Directories } from '@idunn/release';
 import { z } from 'zod';
 import { type AgentConfig, openConfig } from './config.ts';
-import type { AgentEnvironment, AgentSystem } from './system.ts';
 
 /** The dependencies that the entry point injects. */
 export interface AgentEdges {
   readonly version: string;
-  readonly system: AgentSystem;
-  readonly environment: AgentEnvironment;
+  readonly system: HostSystem;
+  readonly environment: SystemEnvironment;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;

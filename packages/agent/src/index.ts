@@ -1,5 +1,10 @@
-export type * from './system.ts';
-
-// Aliases for the names that were released.
-
-export type { Runtime as SystemDrivers, RuntimeContext as DriverSite } from '@idunn/host';
+// The names that were released.
+export type {
+  AgentCheck,
+  AgentStart,
+  DISMISSED,
+  HostSystem as AgentSystem,
+  Runtime as SystemDrivers,
+  RuntimeContext as DriverSite,
+  SystemEnvironment as AgentEnvironment,
+} from '@idunn/host';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { HostSystem } from '@idunn/host';
+import { linuxSystem } from '@idunn/host';
 import { ON_WINDOWS, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { linuxSystem } from './linux.ts';
 import { agentProgram } from './program.ts';
-import type { AgentSystem } from './system.ts';
 
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
   version: string;
@@ -17,8 +17,8 @@ process.on('SIGHUP', () => undefined);
 const folder = resolve(process.argv[1] ?? '.');
 
 /** Checks for koffi first, because on Windows even the clock needs it. */
-async function windows(): Promise<AgentSystem> {
-  const { lacksKoffi, windowsSystem } = await import('./windows.ts');
+async function windows(): Promise<HostSystem> {
+  const { lacksKoffi, windowsSystem } = await import('@idunn/host/windows');
   const lack = lacksKoffi(folder);
   if (lack === null) return windowsSystem(process.env);
   process.stderr.write(`${lack.code}: ${lack.reason}\nwhat to do: ${lack.remedy}\n`);

@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path';
+import { DISMISSED } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { faultsOf, renderFaults } from '@idunn/release';
 import { Command, InvalidArgumentError } from 'commander';
@@ -7,7 +8,6 @@ import { type AgentEdges, type AgentHome, nameOf, openHome, readEnrolment } from
 import { joinFleet } from './hub.ts';
 import { runAgent } from './run.ts';
 import { askAgent, attachesSoon } from './seat.ts';
-import { DISMISSED } from './system.ts';
 
 export interface AgentConsole {
   /** The agent's folder, as passed to `node`. This is the folder that users copy. */

@@ -5,10 +5,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { linuxSystem } from '@idunn/host';
 import { holdLock, systemTimers } from '@idunn/kernel';
 import { readLines } from '@idunn/kernel/helper';
 import type { AgentHome } from './home.ts';
-import { linuxSystem } from './linux.ts';
 import { takeSeat } from './seat.ts';
 
 test('a stalled agent is not told to leave, which it would do after the new one has given up', async (t) => {

@@ -3,10 +3,10 @@ import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { GIT_STAGE, gitBench, LOCALHOST_CERTIFICATE, smartServer } from '@idunn/drivers/testing';
+import { linuxSystem } from '@idunn/host';
 import { digestBytes, randomIds, systemClock, systemTimers as timers } from '@idunn/kernel';
 import { type SourceFacts, stagePaths, stagesDirectory } from '@idunn/release';
 import { openHome } from './home.ts';
-import { linuxSystem } from './linux.ts';
 import { frozenSource } from './source.ts';
 
 test('the frozen commit is fetched with the machine’s own token, and only with the plan’s recipe', async (t) => {

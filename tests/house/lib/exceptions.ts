@@ -21,9 +21,9 @@ const drivers = 'packages/drivers/src';
 
 export const EXCEPTIONS: readonly Exception[] = [
   { path: 'packages/agent/src/main.ts', rule: 'environment', because: 'is the program of the agent' },
-  { path: 'packages/agent/src/linux.ts', rule: 'write', because: 'makes the directories of the agent' },
-  { path: 'packages/agent/src/windows.ts', rule: 'write', because: 'makes the directories of the agent' },
-  { path: 'packages/agent/src/units.ts', rule: 'write', because: 'writes and removes the unit of the agent' },
+  { path: 'packages/host/src/system/linux.ts', rule: 'write', because: 'makes the directories of the agent' },
+  { path: 'packages/host/src/system/windows.ts', rule: 'write', because: 'makes the directories of the agent' },
+  { path: 'packages/host/src/system/units.ts', rule: 'write', because: 'writes and removes the unit of the agent' },
   { path: `${cli}/edge/agent-folder.ts`, rule: 'write', because: 'writes the agent’s folder' },
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
   { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes variables into a binding' },

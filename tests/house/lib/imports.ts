@@ -28,7 +28,7 @@ export const ROOMS: Readonly<
     may: ['kernel', 'release', 'readiness', 'authority', 'ladder', 'router'],
     inFolder: { client: 'ladder-idunn', replication: 'released' },
   },
-  host: { may: ['kernel', 'release', 'readiness', 'authority', 'attendant', 'drivers'] },
+  host: { may: ['kernel', 'release', 'readiness', 'authority', 'region', 'attendant', 'drivers'] },
   machine: { may: ['kernel', 'release', 'readiness', 'authority', 'host', 'schemas'] },
   agent: { may: ['kernel', 'release', 'readiness', 'authority', 'machine', 'host', 'drivers'] },
   init: { may: ['kernel', 'schemas'] },

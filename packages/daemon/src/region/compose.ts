@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
+import { createTraffic } from '@idunn/host';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
@@ -20,7 +21,6 @@ import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
 import { answered, createServices } from './services.ts';
 import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
-import { createTraffic } from './traffic.ts';
 import { OwnTroubles } from './troubles.ts';
 
 /** How long a command waits for the engines' background writes. */

@@ -1,5 +1,6 @@
 import type { EngineApi } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer, RegionEventAnswer } from '@idunn/client';
+import type { RegionTraffic } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
@@ -8,7 +9,6 @@ import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { RegionTraffic } from './traffic.ts';
 
 export interface RegionDeps {
   readonly context: DaemonContext;

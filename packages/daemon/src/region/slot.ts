@@ -1,10 +1,10 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
+import { releaseStrayRouter } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../api/serve.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
-import { releaseStrayRouter } from './stray-router.ts';
 
 /** The region operations that the API exposes. */
 export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'>;

@@ -1,8 +1,8 @@
 import { WHOLE_FLEET } from '@idunn/authority';
+import type { RegionTraffic } from '@idunn/host';
 import type { Refusal, Timers } from '@idunn/kernel';
 import type { BlobBucket, Trouble } from '@idunn/region';
 import { RACE_AT_START, type S3Bucket } from '@idunn/replication/s3';
-import type { RegionTraffic } from './traffic.ts';
 
 const LOOK_EVERY_MS = 5_000;
 /** Number of polls between repeats of the race test, for a bucket that has not passed it. */

@@ -9,7 +9,7 @@ export async function codeEntries(): Promise<Entries> {
   const exits = await imported<Readonly<Record<string, number>>>('cli/src/exit.ts', 'EXIT');
   const ofRefusal = await imported<(refusal: { code: string }) => number>('cli/src/exit.ts', 'exitOfRefusal');
   const ofOutcome = await imported<(outcome: string) => number>('cli/src/exit.ts', 'exitOfOutcome');
-  const dismissed = await imported<number>('agent/src/system.ts', 'DISMISSED');
+  const dismissed = await imported<number>('host/src/system/port.ts', 'DISMISSED');
   return Object.fromEntries([
     ...Object.entries(catalogue).map(([code, { retry }]) => [
       `error ${code}`,

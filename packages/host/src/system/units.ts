@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
-import { type AgentCheck, type AgentEnvironment, type AgentStart, type AgentSystem, DISMISSED } from './system.ts';
+import { type AgentCheck, type AgentStart, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 const ANSWER_MS = 20_000;
 /** States of a unit file in which systemd does not start it by itself. */
@@ -43,8 +43,8 @@ export const unitText = ({ name, argv }: AgentStart, path: string): string =>
 
 /** The systemd user units: the agent's own, and those that it replaces. */
 export function userUnits(
-  environment: AgentEnvironment,
-): Pick<AgentSystem, 'install' | 'uninstall' | 'checkReplaced' | 'checks'> {
+  environment: SystemEnvironment,
+): Pick<HostSystem, 'install' | 'uninstall' | 'checkReplaced' | 'checks'> {
   const user = ownUser();
   const directory = join(environment['XDG_CONFIG_HOME'] || join(homedir(), '.config'), 'systemd/user');
   // After su or sudo -u the variable is missing, and systemctl would not find the user's manager.

@@ -17,7 +17,7 @@ import {
 import { type Outcome, ok, type Refusal, refusal, refused, windowsDirectory } from '@idunn/kernel';
 import { KOFFI, koffiPath, makePrivate, ownSid, PathTrust, pipeNameOf } from '@idunn/kernel/ownership';
 import type { Directories } from '@idunn/release';
-import { type AgentCheck, type AgentEnvironment, type AgentSystem, DISMISSED } from './system.ts';
+import { type AgentCheck, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 export function lacksKoffi(folder: string): Refusal | null {
   if (koffiPath() !== null) return null;
@@ -27,7 +27,7 @@ export function lacksKoffi(folder: string): Refusal | null {
 
 const taskOf = (name: string): string => `idunn-agent-${name}`;
 
-export function windowsSystem(environment: AgentEnvironment): AgentSystem {
+export function windowsSystem(environment: SystemEnvironment): HostSystem {
   const systemRoot = windowsDirectory();
   const scheduler = schedulerIn(systemRoot);
   const isTrapped = isTrappedInJob();

@@ -2,17 +2,17 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createSandboxFinder, findProgram } from '@idunn/drivers';
-import { openLinuxRuntime } from '@idunn/host';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import type { Directories } from '@idunn/release';
-import type { AgentCheck, AgentEnvironment, AgentSystem } from './system.ts';
+import { openLinuxRuntime } from '../runtime/linux.ts';
+import type { AgentCheck, HostSystem, SystemEnvironment } from './port.ts';
 import { userUnits } from './units.ts';
 
 /** A socket path is limited to 107 bytes. An activation's socket path is 32 bytes longer than the runtime directory. */
 const RUNTIME_LIMIT_BYTES = 107 - 32;
 
-export function linuxSystem(environment: AgentEnvironment): AgentSystem {
+export function linuxSystem(environment: SystemEnvironment): HostSystem {
   const find = (name: string): string | null => findProgram(name, environment['PATH']);
   const bubblewrap = (): string | null => find('bwrap');
   const units = userUnits(environment);

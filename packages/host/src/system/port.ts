@@ -1,11 +1,10 @@
-import type { Runtime, RuntimeContext } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
-import type { Greeting } from '@idunn/machine';
 import type { Directories } from '@idunn/release';
+import type { Runtime, RuntimeContext } from '../runtime/port.ts';
 
-/** All that differs between Linux and Windows. */
-export interface AgentSystem {
-  readonly platform: Greeting['platform'];
+/** All that differs between Linux and Windows. It can be used before a host is open. */
+export interface HostSystem {
+  readonly platform: 'linux' | 'windows';
   /** A display name, such as `Windows 10.0.26100`. */
   describe(): string;
   /** Where a local server of this agent listens. `runtime` tells the agents of one machine apart. */
@@ -42,7 +41,7 @@ export interface AgentCheck {
 }
 
 /** The environment variables passed to `linuxSystem` and `windowsSystem`. */
-export type AgentEnvironment = Readonly<Record<string, string | undefined>>;
+export type SystemEnvironment = Readonly<Record<string, string | undefined>>;
 
 /** The exit status of an agent that was replaced or removed. Whatever starts the agent must not start it again then. */
 export const DISMISSED = 78;
