@@ -1,9 +1,8 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { checkReadable, type Keyring, type WiredWorkload } from '@idunn/drivers';
+import { checkReadable, type Keyring } from '@idunn/drivers';
 import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
-import { removeTree } from '@idunn/kernel/ownership';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
 import { type AnyPlan, isStaticPlan, localPackages, plannedSecrets, type ReleasePort } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
@@ -13,7 +12,7 @@ import { logPages } from './log-pages.ts';
 import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
 import { receiveSecrets } from './secrets.ts';
-import { deployKeysIn, frozenSource } from './source.ts';
+import { frozenSource } from './source.ts';
 import { createTransfers } from './transfers.ts';
 
 interface Standing {
@@ -64,14 +63,12 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   );
   let welcome: Welcome | null = null;
 
-  // Remove any deploy key left by an agent that crashed during a fetch.
-  await removeTree(deployKeysIn(home));
   // Load each target's signers now, because the channels know only loaded signers.
   for (const { name, purpose } of (await keyring.list()).keys) {
     if (purpose === 'service-signer' && !name.includes('~')) await keyring.signer(name);
   }
   const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
-  const source = frozenSource(home, machine, secrets);
+  const source = await frozenSource(home, machine, secrets);
   const installed: ReleasePort['installed'] = (release) => host.release.installed(release);
   const transfers = createTransfers(home, { machine, key: key.signingKey, git: source, installed });
   const options: HostOptions = {
@@ -120,23 +117,20 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     warn: log,
   };
   const host = await openHost(options, (context) => system.drivers(context));
-  const { drivers, facts: ownFacts, logs, upkeep, backups, beginAttending, close, ...served } = host;
-  const { workload, attendant, traffic } = drivers;
-  // Only Linux serves traffic.
-  const { route: _r, routeSettings: _rs, certificates: _c, traffic: _t, site: _s, ...everywhere } = served;
+  const { workload, attendant, logs, upkeep, teardown } = host;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
   const running = await watchLaunched(workload, log);
-  beginAttending();
-  await traffic.resume();
-  if (config.read().granted.powers.includes('containers')) drivers.linux?.endLeftoverBuilds();
+  host.beginAttending();
+  await host.resumeTraffic();
+  if (config.read().granted.powers.includes('containers')) host.endLeftoverBuilds();
 
   async function accepts(plan: AnyPlan): Promise<Outcome<'accepted'>> {
     if (plan.package === undefined && system.findProgram('git') === null) {
       const remedy = `Install git on ${machine}, and start its agent again.`;
       return refused(refusal('program-missing', `The agent of ${machine} finds no git in its PATH.`, { remedy }));
     }
-    const fits = isStaticPlan(plan) ? null : drivers.accepts?.(plan);
+    const fits = isStaticPlan(plan) ? null : host.accepts(plan);
     if (fits?.ok === false) return fits;
     const readable = await checkReadable(plan.target, plannedSecrets(plan), secrets);
     return readable.ok ? ok('accepted') : readable;
@@ -144,13 +138,14 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
 
   const context = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
-  const authorized = authorizedHost(context, ownFacts, (one) => keyring.admit(one));
+  const authorized = authorizedHost(context, host.facts, (one) => keyring.admit(one));
   const ports: AgentPorts = {
-    ...(drivers.linux === undefined ? everywhere : { ...served, backups, secrets: received.port }),
+    ...host,
+    ...(system.platform === 'linux' && { secrets: received.port }),
     workload: {
-      ...served.workload,
-      start: (request) => presence.open(request.activation.activation).then(() => served.workload.start(request)),
-      retire: (target, activation) => served.workload.retire(target, activation).then(() => presence.close(activation)),
+      ...workload,
+      start: (request) => presence.open(request.activation.activation).then(() => workload.start(request)),
+      retire: (target, activation) => workload.retire(target, activation).then(() => presence.close(activation)),
     },
     release: { ...host.release, accepts },
     transfers: transfers.port,
@@ -166,7 +161,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       // The time is the daemon's, whose clock may be behind this one. The agent has one key for all its life.
       audit: (target, { sealedAtMs, ...asked }, signal) =>
         upkeep.audit(target, { ...asked, sealedAtMs: Math.max(sealedAtMs, Date.parse(key.record.notBefore)) }, signal),
-      ...(drivers.linux && { tryDriver: ifGranted(home, machine, drivers.linux.tryDriver) }),
+      ...(upkeep.tryDriver && { tryDriver: ifGranted(home, machine, upkeep.tryDriver) }),
       logs: (target) => logs.list(target),
       removeFiles: (...asked) => upkeep.removeFiles(...asked).finally(() => received.forget(asked[0])),
       logPage: logPages(logs, timers),
@@ -204,8 +199,8 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       for (const { target, pid } of left ?? []) {
         log('programs', pid === null ? `${target} may have left a process` : `${target} runs on as process ${pid}`);
       }
-      if (left?.length === 0) await Promise.all([attendant.stop(), traffic.stopIfIdle()]);
-      await close();
+      if (left?.length === 0) await Promise.all([teardown.stopAttendant(), teardown.stopIdleTraffic()]);
+      await host.close();
     },
   };
 }
@@ -230,7 +225,7 @@ const withRejoinRemedy = (keyring: Keyring, machine: string): Keyring => ({
 });
 
 /** Watches the running programs, so that they are attended while the hub is away. Answers their activations. */
-async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Promise<readonly string[]> {
+async function watchLaunched(workload: AgentPorts['workload'], log: Standing['log']): Promise<readonly string[]> {
   const launched = await workload.launched?.();
   const launches = launched?.kind === 'seen' ? launched.value : [];
   for (const { target, activation } of launches) {
@@ -243,7 +238,7 @@ async function watchLaunched(workload: WiredWorkload, log: Standing['log']): Pro
 }
 
 /** Returns `null` if the running launches cannot be determined (I10). */
-async function runningLaunches(workload: WiredWorkload) {
+async function runningLaunches(workload: AgentPorts['workload']) {
   const launched = await workload.launched?.();
   if (launched?.kind !== 'seen') return null;
   const all = [];

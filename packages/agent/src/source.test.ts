@@ -30,7 +30,7 @@ test('the frozen commit is fetched with the machine’s own token, and only with
   assert.ok(home.ok);
   const { tree } = stagePaths(stagesDirectory(home.value.directories.cache), GIT_STAGE);
   await mkdir(tree, { recursive: true });
-  const source = frozenSource(home.value, 'raven', { timers });
+  const source = await frozenSource(home.value, 'raven', { timers });
   const stage = async (changes: Partial<SourceFacts> = {}): Promise<string> => {
     const staged = await source.stage('app', { ...planned.value.facts, origin, ...changes }, GIT_STAGE, t.signal);
     return staged.ok ? 'staged' : `${staged.refusal.code} ${staged.refusal.remedy}`;

@@ -1,7 +1,7 @@
-import { join } from 'node:path';
-import { createGitSource, type GitSource, readSecret, type SecretSources } from '@idunn/drivers';
+import type { GitSource, SecretSources } from '@idunn/drivers';
+import { openSource } from '@idunn/host';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { FALLBACK_RECIPE, hostKeyOf, type SourcePort, stagesDirectory } from '@idunn/release';
+import { FALLBACK_RECIPE, hostKeyOf, type SourcePort } from '@idunn/release';
 import type { AgentHome } from './home.ts';
 
 const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;
@@ -10,33 +10,26 @@ const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;
  * Fetches exactly the frozen commit with this machine's own credentials, and stages it only if its recipe matches the
  * plan.
  */
-export function frozenSource(
+export async function frozenSource(
   home: AgentHome,
   machine: string,
   secrets: SecretSources,
-): SourcePort & Pick<GitSource, 'push' | 'pushed'> {
+): Promise<SourcePort & Pick<GitSource, 'push' | 'pushed'>> {
   const { config, directories, system, clock } = home;
-  const git = createGitSource({
-    git: system.findProgram('git') ?? 'git',
-    bubblewrap: () => system.findProgram('bwrap'),
-    cache: join(directories.cache, 'git'),
-    stages: stagesDirectory(directories.cache),
+  const git = await openSource(system, {
+    directories,
+    secrets,
     clock,
-    pushes: join(directories.state, 'pushes'),
-    privateOrigins: {
-      access(_target, origin) {
-        const entry = config.read().granted.origins[origin];
-        if (entry === undefined) return null;
-        const { credential_file: file, token_user: tokenUser = 'x-access-token', host_keys: keys = [] } = entry;
-        return {
-          credential: file === undefined ? null : { name: file, file },
-          tokenUser,
-          hostKeys: keys.flatMap((line) => hostKeyOf(line) ?? []),
-          caFile: entry.ca_file ?? null,
-        };
-      },
-      readSecret: (secret) => readSecret(secret, secrets),
-      ssh: { find: (program) => system.findProgram(program), keys: deployKeysIn(home) },
+    access(_target, origin) {
+      const entry = config.read().granted.origins[origin];
+      if (entry === undefined) return null;
+      const { credential_file: file, token_user: tokenUser = 'x-access-token', host_keys: keys = [] } = entry;
+      return {
+        credential: file === undefined ? null : { name: file, file },
+        tokenUser,
+        hostKeys: keys.flatMap((line) => hostKeyOf(line) ?? []),
+        caFile: entry.ca_file ?? null,
+      };
     },
   });
 
@@ -74,5 +67,3 @@ export function frozenSource(
     },
   };
 }
-
-export const deployKeysIn = ({ directories }: AgentHome): string => join(directories.runtime, 'deploy-keys');

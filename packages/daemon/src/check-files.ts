@@ -2,12 +2,10 @@
 // standard input, prints one on standard output, and changes nothing.
 import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { createSandboxFinder, findBubblewrap } from '@idunn/drivers';
-import { systemClock, unknown } from '@idunn/kernel';
+import { draftFacts } from '@idunn/host';
+import { systemClock } from '@idunn/kernel';
 import {
   checkDraft,
-  createDigestMemo,
-  createHost,
   type DirectoryOwner,
   type DraftAnswer,
   type Fleet,
@@ -36,12 +34,7 @@ async function check(): Promise<DraftAnswer & { readonly lacksAuthority?: boolea
   const { fleet, ...drafts } = request.parse(JSON.parse(await text(process.stdin)));
   const around = fleet.text === null ? await written(fleet.directory) : drafted(fleet.directory, fleet.text);
   if (!('id' in around)) return around;
-  const host = createHost({
-    digests: createDigestMemo(systemClock()),
-    uid: process.getuid?.() ?? 0,
-    sandbox: createSandboxFinder(() => findBubblewrap(account.environment['PATH'])),
-    signer: () => Promise.resolve(unknown('a draft has no signer yet')),
-  });
+  const host = draftFacts(account.environment, systemClock());
   const checked = await checkDraft({ acme: ANY_AUTHORITY, ...around }, MACHINE, drafts, host);
   return { ...checked, lacksAuthority: around.acme === undefined };
 }

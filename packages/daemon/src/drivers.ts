@@ -4,17 +4,14 @@ import {
   CommitSubjects,
   checkReadable,
   createBootstrapCorrelator,
-  createGitSource,
   createObserverLink,
-  findBubblewrap,
   type GitSource,
   type ObserverDriver,
   type Reading,
   readSecret,
 } from '@idunn/drivers';
-import { type HostOptions, openHost, openLinuxRuntime } from '@idunn/host';
-import { findProgram, type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
-import { removeTree } from '@idunn/kernel/ownership';
+import { type HostOptions, linuxSystem, openHost, openLinuxRuntime, openSource } from '@idunn/host';
+import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {
   type AuthorizationStore,
@@ -74,12 +71,11 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const { clock, timers, ids } = machine;
   const { id } = fleet.last.fleet;
   const audience = { fleet: id, machine: machine.name };
-  const path = machine.account.environment['PATH'];
-  const git = findProgram('git', path);
+  const system = linuxSystem(machine.account.environment);
+  const git = system.findProgram('git');
   const lacksGit = (bound?: BindingDocument): boolean =>
     git === null && bound !== undefined && bound.binding.source.package === undefined;
   if ([...fleet.last.fleet.bindings.values()].some(lacksGit)) return gitMissing();
-  const bubblewrap = () => findBubblewrap(path);
   const observerProgram = await assembleObserver(directories.cache);
   if (!observerProgram.ok) return observerProgram;
   await admitBindings(context);
@@ -95,26 +91,16 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const carried = async (secret: SecretGrant) => (await (await packaged())?.secret(secret)) ?? null;
   const secrets = { secretStore: context.secrets, home: machine.account.home, timers, carried };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
-  const deployKeys = join(directories.runtime, 'deploy-keys');
-  // Remove any deploy key left by a daemon that crashed during a fetch.
-  await removeTree(deployKeys);
   const subjects = new CommitSubjects(join(directories.cache, 'subjects'));
-  const source = createGitSource({
+  const source = await openSource(system, {
+    directories,
+    secrets,
     subjects,
-    git: git ?? 'git',
-    bubblewrap,
-    cache: join(directories.cache, 'git'),
-    stages,
     clock,
     reading,
-    pushes: join(directories.state, 'pushes'),
-    privateOrigins: {
-      access(target, origin) {
-        const bound = fleet.last.fleet.bindings.get(target);
-        return bound === undefined ? null : accessTo(bound.binding, origin);
-      },
-      readSecret: (secret) => readSecret(secret, secrets),
-      ssh: { find: (program) => findProgram(program, path), keys: deployKeys },
+    access(target, origin) {
+      const bound = fleet.last.fleet.bindings.get(target);
+      return bound === undefined ? null : accessTo(bound.binding, origin);
     },
   });
   const authorizations = createAuthorizationStore({ store: context.store, clock, fleet: id });
@@ -176,9 +162,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     },
     openLinuxRuntime,
   );
-  const { mover, linux } = host.drivers;
   const runners = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.runner);
-  if (runners.some(buildsInContainers)) linux.endLeftoverBuilds();
+  if (runners.some(buildsInContainers)) host.endLeftoverBuilds();
   const local = host.release;
   // Reloads the bindings first, so that the plan uses the files as they are now.
   const planAny: typeof local.planAny = async (request, signal) => {
@@ -241,7 +226,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     hosts,
     agents,
     release,
-    mover,
+    mover: host.region.mover,
     readSecret: (secret: SecretGrant) => readSecret(secret, secrets),
     source,
     subjects,

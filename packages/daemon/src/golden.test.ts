@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { createSecretStore, runArchiver } from '@idunn/drivers';
+import { createSecretStore } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
+import { unpackArchive } from '@idunn/host';
 import {
   type Digest,
   isDigest,
@@ -33,7 +34,6 @@ import { pino } from 'pino';
 import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
-import { archiverContext } from './maintenance/unpack.ts';
 import { listRecords } from './records.ts';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from './testing/golden.ts';
 import { admittedDossier } from './verify/dossier.ts';
@@ -152,7 +152,7 @@ for (const release of GOLDEN_RELEASES) {
     const [file, to] = [goldenFile(release, 'service-backup.tar.gz'), join(site.directory, 'state')];
     const names = { stateId: 'notes', schema: 'notes/1', accepts: ['notes/1'], root: '/srv/notes' };
     const state = { ...names, stores: NOTES_STORES, lease: 'file', fence: 'tree-empty' } as const;
-    const manifest = given(await runArchiver({ kind: 'unpack', file, to, state }, archiverContext(site)));
+    const { manifest } = given(await unpackArchive(site, { file, to, state }));
     assert.deepEqual(manifest, JSON.parse(readFileSync(join(goldenDirectory(t, file), 'backup.json'), 'utf8')));
     const { target, kind, reason, revision, epoch, stores } = manifest;
     assert.deepEqual(

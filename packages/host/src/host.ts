@@ -1,24 +1,15 @@
-import type { MachinePorts } from '@idunn/authority';
-import type {
-  AttendantDriver,
-  BackupDriver,
-  ChannelDriver,
-  FileServer,
-  LogReader,
-  RouterDriver,
-  Separation,
-  SqliteLease,
-} from '@idunn/drivers';
+import type { MachinePorts, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { AttendantDriver, FileServer, LogReader, RouterDriver, Separation } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
-import type { DigestMemo, HostPort, ReleaseMover, ReleaseService, RouteContract } from '@idunn/release';
+import type { HostPort, Plan, ReleaseService, RouteContract } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
+import type { HostRegion } from './region/region.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
 import type { CertificatePort, RouteSettingsPort, TrafficPort } from './routes/port.ts';
-import type { Runtime } from './runtime/port.ts';
 import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
 
 /** One machine, as the daemon sees it. On an agent's machine, every call may throw `MachineSilent`. */
@@ -36,9 +27,10 @@ export interface Host extends MachinePorts {
   readonly traffic?: TrafficPort;
 }
 
-/** The host of the machine that this process runs on. */
-export interface LocalHost<R extends Runtime = Runtime> extends Host {
+/** The host of the Linux machine that this process runs on. */
+export interface LocalHost extends Host {
   readonly release: ReleaseService;
+  readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
@@ -62,8 +54,11 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   /** Whether a control group is delegated to Idunn. */
   readonly hasControlGroups: boolean;
   readonly teardown: Teardown;
-  /** For the agent, and for regions. A house test keeps the rest of the daemon away from these. */
-  readonly drivers: R & SharedDrivers;
+  readonly region: HostRegion;
+  /** Refuses a plan that needs what this system cannot do. */
+  readonly accepts: (plan: Plan) => Outcome<unknown>;
+  /** Removes, in the background, the build containers that a crash left. */
+  readonly endLeftoverBuilds: () => void;
   /** Ends what is left of a command of an earlier daemon. An agent ends its commands when it loses the daemon. */
   readonly clearExec: (run: string, activation: string) => Promise<void>;
   /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
@@ -74,6 +69,11 @@ export interface LocalHost<R extends Runtime = Runtime> extends Host {
   readonly close: () => Promise<void>;
 }
 
+type LinuxPort = 'route' | 'routeSettings' | 'certificates' | 'backups';
+
+/** The local host of any system. Windows carries no traffic and takes no backups. */
+export type PortableHost = Omit<LocalHost, LinuxPort> & Partial<Pick<LocalHost, LinuxPort>>;
+
 /** The steps that end a whole fleet on this machine, once its targets are down. */
 export interface Teardown {
   /** Makes the process managers forget the names that no activation owns. */
@@ -81,17 +81,6 @@ export interface Teardown {
   removeBuilds(target: string, builds: Pick<TargetFiles, 'releases' | 'inputs'>): Promise<void>;
   readonly stopAttendant: AttendantDriver['stop'];
   readonly stopTraffic: TrafficDrivers['stop'];
+  readonly stopIdleTraffic: TrafficDrivers['stopIfIdle'];
   removeControlGroups(): void;
-}
-
-/** The drivers that are the same on every system. */
-export interface SharedDrivers {
-  readonly lease: SqliteLease;
-  readonly backup: BackupDriver;
-  readonly digests: DigestMemo;
-  readonly channel: ChannelDriver;
-  /** Holds the lease connection for programs that do not use the SDK. */
-  readonly attendant: AttendantDriver;
-  readonly traffic: TrafficDrivers;
-  readonly mover: () => Promise<ReleaseMover>;
 }

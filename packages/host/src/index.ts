@@ -1,12 +1,14 @@
-export { backupDirectory, prepareBackupDirectory } from './backups/backups.ts';
+export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backups/archives.ts';
+export { backupDirectory, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
 export type { HostKeys } from './keys/keys.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
-export { releaseStrayRouter } from './region/stray-router.ts';
 export { createTraffic, type RegionTraffic } from './region/traffic.ts';
+export { draftFacts } from './release/release.ts';
+export { openSource } from './release/source.ts';
 export { ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';
 export type * from './routes/port.ts';
 export { type LinuxRuntime, openLinuxRuntime } from './runtime/linux.ts';

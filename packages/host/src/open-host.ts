@@ -14,20 +14,23 @@ import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/rele
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
-import type { LocalHost } from './host.ts';
+import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
+import { createRegionHost } from './region/region.ts';
 import { createReleases } from './release/release.ts';
 import { openRoutes } from './routes/open-routes.ts';
+import type { LinuxRuntime } from './runtime/linux.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
+type Open<R> = (context: RuntimeContext) => Promise<R>;
+
 /** Creates everything that touches this machine. `openRuntime` supplies the drivers that differ by system. */
-export async function openHost<R extends Runtime>(
-  options: HostOptions,
-  openRuntime: (context: RuntimeContext) => Promise<R>,
-): Promise<LocalHost<R>> {
+export function openHost(options: HostOptions, openRuntime: Open<LinuxRuntime>): Promise<LocalHost>;
+export function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost>;
+export async function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost> {
   const { fleet, machine, name, directories, key, keyring, hidden, log, clock, timers, ids } = options;
   const [digests, lease] = [createDigestMemo(clock), createSqliteLease()];
   const runtime = await openRuntime({
@@ -63,23 +66,27 @@ export async function openHost<R extends Runtime>(
     log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
-  const { backups, restore, driver: backup } = openBackups(options, lease);
-  const drivers = { ...runtime, lease, backup, digests, channel, attendant, traffic, mover };
+  const { backups, restore, assemble, driver: backup } = openBackups(options, lease);
+  const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
+    workload,
     release,
     ...(tools && { contracts: tools.contracts }),
-    backups,
-    ...(runtime.linux && { restore, migration: openMigration(options, runtime.linux, { backup, lease, release }) }),
+    ...(linux && {
+      backups,
+      restore,
+      migration: openMigration(options, linux, { backup, lease, release }),
+      exec: { start: (...asked) => linux.workload.startExec(...asked) },
+      route: traffic.routes,
+      site: traffic.site,
+      certificates: traffic.certificates,
+      routeSettings: traffic.settings,
+      traffic: traffic.port,
+    }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: createUpkeep(options, drivers),
-    ...(linux && { exec: { start: (...asked) => linux.workload.startExec(...asked) } }),
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
-    route: traffic.routes,
-    site: traffic.site,
-    certificates: traffic.certificates,
-    routeSettings: traffic.settings,
-    traffic: traffic.port,
     router: { ...traffic.router.driver, start: traffic.router.start },
     fileServer: traffic.fileServer,
     routeOfSite: (target) => traffic.siteRoutes.routeOf(target),
@@ -96,11 +103,14 @@ export async function openHost<R extends Runtime>(
       removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),
       stopAttendant: () => attendant.stop(),
       stopTraffic: () => traffic.stop(),
+      stopIdleTraffic: () => traffic.stopIfIdle(),
       removeControlGroups() {
         if (linux) removeFleetGroups(name, linux.delegated);
       },
     },
-    drivers,
+    region: createRegionHost(traffic, { mover, assembleBackup: assemble }),
+    accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),
+    endLeftoverBuilds: () => linux?.endLeftoverBuilds(),
     beginAttending: () => attending.begin(),
     endBackups: () => backup.close(),
     async close() {

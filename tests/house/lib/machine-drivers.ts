@@ -22,10 +22,7 @@ const PURE: ReadonlySet<string> = new Set([
   'stateEntries',
 ]);
 
-/** The drivers inside the local host, which lie behind `Host`. */
-const BEHIND_THE_HOST = /\b(?:local|host)\.drivers\b/g;
-
-/** Each use of a machine driver in the daemon, as `FILE NAME`. A type is no use. */
+/** Each use of a machine driver in a package other than `host`, as `FILE NAME`. A type is no use. */
 export function machineDriverUses(repository: Repository): readonly string[] {
   const files = [...repository.files.values()].filter(({ role }) => role === 'product');
   const ofMachine = files.filter(({ path }) => path.startsWith(DRIVERS) && isOfMachine(path.slice(DRIVERS.length)));
@@ -34,20 +31,18 @@ export function machineDriverUses(repository: Repository): readonly string[] {
   const isMachineEntry = (specifier: string): boolean => {
     const entry = entries[specifier.replace('@idunn/drivers', '.')];
     const source = (typeof entry === 'object' ? entry['source'] : entry)?.replace('./src/', '') ?? '';
-    return source === 'index.ts' || isOfMachine(source);
+    return !source.includes('/') || isOfMachine(source);
   };
-  const usesIn = ({ imports, code }: SourceFile): readonly string[] => [
-    ...imports.flatMap(({ specifier, clause }) => {
+  const usesIn = ({ imports }: SourceFile): readonly string[] =>
+    imports.flatMap(({ specifier, clause }) => {
       if (!specifier.startsWith('@idunn/drivers') || /^\s*type\b/.test(clause)) return [];
       // Without a list of names, the import takes all of the module.
       if (!clause.includes('{')) return isMachineEntry(specifier) ? [specifier] : [];
       return [...clause.matchAll(/[{,]\s*(\w+)/g)].flatMap(([, name = '']) => (names.has(name) ? [name] : []));
-    }),
-    ...(code.match(BEHIND_THE_HOST) ?? []),
-  ];
+    });
   return files
-    .filter(({ path }) => path.startsWith(DAEMON))
-    .flatMap((file) => [...new Set(usesIn(file))].map((use) => `${file.path.slice(DAEMON.length)} ${use}`))
+    .filter(({ path }) => /^packages\/(?!drivers\/|host\/)/.test(path))
+    .flatMap((file) => [...new Set(usesIn(file))].map((use) => `${file.path} ${use}`))
     .toSorted();
 }
 

@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { copyFile, mkdir, open, readdir, realpath, rename, stat, unlink } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup } from '@idunn/client';
-import { fileNameOf, runArchiver, syncDirectory } from '@idunn/drivers';
+import { fileNameOf } from '@idunn/drivers';
+import { copyStores, newArchiveFile, packArchive } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -11,8 +12,8 @@ import type { Fleet, StateStore } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../maintenance/content.ts';
-import { copyStores, type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
-import { answerOf, archiverContext, unpackFleet } from '../maintenance/unpack.ts';
+import { type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
+import { answerOf, unpackFleet } from '../maintenance/unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */
 const ATTEMPTS = 3;
@@ -34,10 +35,9 @@ export async function backUpFleet(
   const about = { fleet: fleet.id, kind, takenAt: new Date(context.clock.wallMs()).toISOString() } as const;
   if (to === null) await mkdir(join(state, 'backups'), { recursive: true, mode: 0o700 });
   const place = to ?? `${join(state, 'backups')}/`;
-  const isDirectory = place.endsWith('/') || statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
-  const file = isDirectory ? join(place, fileNameOf({ ...about, target: `${fleet.id}.fleet` })) : place;
-  if (existsSync(file)) return unwritable(file, 'it exists, and a backup replaces nothing');
-  if (!existsSync(dirname(file))) return unwritable(file, 'its directory does not exist');
+  const named = newArchiveFile(place, fileNameOf({ ...about, target: `${fleet.id}.fleet` }));
+  if (!named.ok) return named;
+  const file = named.value;
 
   await using scratch = await scratchIn(state);
   const copy = join(scratch.path, 'copy');
@@ -59,21 +59,10 @@ export async function backUpFleet(
   };
   await using beside = await scratchIn(dirname(file) === state ? scratch.path : dirname(file));
   const draft = join(beside.path, 'backup.tar.gz');
-  await (await open(draft, 'wx', 0o600)).close();
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, archiverContext(context));
-  if (!packed.ok) return packed;
-  const unpacked = await unpackFleet(context, draft, join(scratch.path, 'check'));
-  if (!unpacked.ok) return unpacked;
-  if (existsSync(file)) return unwritable(file, 'it exists, and a backup replaces nothing');
-  await rename(draft, file);
-  syncDirectory(dirname(file));
-  return ok(answerOf(file, (await stat(file)).size, packed.value));
+  const check = () => unpackFleet(context, draft, join(scratch.path, 'check'));
+  const packed = await packArchive(context, { copy, draft, file, facts }, check);
+  return packed.ok ? ok(answerOf(packed.value)) : packed;
 }
-
-const unwritable = (file: string, because: string): Outcome<never> =>
-  refused(
-    refusal('backup-unwritable', `${file} cannot be written: ${because}.`, { remedy: 'Name a new file with --to.' }),
-  );
 
 /** The records are of one instant. The files are of the same if none of them changed from before it until after. */
 async function copyAtOneInstant(

@@ -5,7 +5,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, SAMPLE_TARGET } from '@idunn/authority/testing';
-import { createBackupDriver, createSqliteLease } from '@idunn/drivers';
+import { createSqliteLease } from '@idunn/drivers';
+import { openBackups } from '@idunn/host';
 import { ok, type RecordValue, refusal, refused, systemTimers } from '@idunn/kernel';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
@@ -24,13 +25,11 @@ test('a moment becomes a backup that names the release and the schema of its tim
   const scratch = join(context.directories.state, 'copies');
   const lease = createSqliteLease();
   t.after(() => lease.close());
-  const backup = createBackupDriver({
-    scratch,
+  const [{ directories }, timers] = [context, systemTimers];
+  const { backups, assemble } = openBackups(
+    { directories, uid: 1, secrets: { timers }, timers, warn: (_part, text) => assert.fail(text) },
     lease,
-    directoryOf: assert.fail,
-    timers: systemTimers,
-    log: assert.fail,
-  });
+  );
   const restoreAt: CopiesDriver['restoreAt'] = async (_service, { file, atMs }) => {
     if (atMs < 1_000) return refused(refusal('copy-missing', 'Nothing is that old.'));
     using database = new DatabaseSync(file);
@@ -39,7 +38,7 @@ test('a moment becomes a backup that names the release and the schema of its tim
   };
   const at = (atMs: number) =>
     backUpMoment(
-      { context, backup, bucket, copies: { restoreAt } },
+      { context, assemble, bucket, copies: { restoreAt } },
       { service: 'shop', atMs },
       { actor: 'ada', tenant: 'local' },
       t.signal,
@@ -48,7 +47,7 @@ test('a moment becomes a backup that names the release and the schema of its tim
   const { file, stores } = must(await at(2_000));
   assert.deepEqual(stores, [{ id: 'db', storedAt: '1970-01-01T00:00:01.000Z' }]);
   const state = plan.state ?? assert.fail();
-  const { manifest } = must(await backup.check({ id: 'check', file, state }, t.signal));
+  const { manifest } = must(await backups.check('shop', { id: 'check', file, state }, t.signal));
   assert.deepEqual([manifest.revision, manifest.stateSchema, manifest.entries], ['1'.repeat(40), 'shop/1', 1]);
   assert.equal(must(await at(2_000)).file, file, 'a repeat replaces its file');
   const refusals = [await at(999), await at(Date.now() + 60_000)].map((one) => one.ok || one.refusal.code);

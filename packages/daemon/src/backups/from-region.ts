@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { RegionBackup } from '@idunn/client';
-import { assembleBackup, type BackupDriver, fileNameOf } from '@idunn/drivers';
-import { prepareBackupDirectory } from '@idunn/host';
+import { fileNameOf } from '@idunn/drivers';
+import type { AssembleBackup } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
 import type { Plan, StateStore } from '@idunn/release';
@@ -15,14 +15,14 @@ import { backupSettings } from './settings.ts';
 
 export interface MomentDeps {
   readonly context: DaemonContext;
-  readonly backup: Pick<BackupDriver, 'scratch'>;
+  readonly assemble: AssembleBackup;
   readonly bucket: BlobBucket;
   readonly copies: Pick<CopiesDriver, 'restoreAt'>;
 }
 
 /** Writes the bucket's copy of a service, as of a moment, into a backup file, for an ordinary restore. */
 export async function backUpMoment(
-  { context, backup, bucket, copies }: MomentDeps,
+  { context, assemble, bucket, copies }: MomentDeps,
   { service, atMs }: { readonly service: string; readonly atMs: number },
   by: Requester,
   signal: AbortSignal,
@@ -77,15 +77,14 @@ export async function backUpMoment(
   }
 
   const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
-  const directory = await prepareBackupDirectory(context.directories, backupSettings(service, binding).location);
-  const file = join(directory, fileNameOf(about).replace('_manual.', '_bucket.'));
-  const made = await assembleBackup(
-    backup.scratch,
-    { id: ids.fresh('backup'), stores: state.stores, file, fetch, facts },
+  const { location } = backupSettings(service, binding);
+  const name = fileNameOf(about).replace('_manual.', '_bucket.');
+  const made = await assemble(
+    { ...location, id: ids.fresh('backup'), stores: state.stores, name, fetch, facts },
     signal,
   );
   if (!made.ok) return made;
-  const { bytes, manifest } = made.value;
+  const { file, bytes, manifest } = made.value;
   const taken = {
     kind: 'backup.taken',
     subject: service,

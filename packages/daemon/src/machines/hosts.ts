@@ -1,4 +1,4 @@
-import type { Host, LinuxRuntime, LocalHost } from '@idunn/host';
+import type { Host, LocalHost } from '@idunn/host';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import {
@@ -19,7 +19,7 @@ import { type Transfers, transfersTo, type UploadSources } from './transfers.ts'
 export interface Hosts {
   /** Always the same object for one machine. A name that no agent has means the daemon's own machine. */
   on(machine: string): Host;
-  readonly local: LocalHost<LinuxRuntime>;
+  readonly local: LocalHost;
   /** Passes `use` a directory with the files of a release. Those on another machine are copied here for that time. */
   withFiles<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 }

@@ -1,11 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { recordsOf } from '@idunn/authority';
-import { runCopier } from '@idunn/drivers';
-import { type Outcome, ok, openRecordStore, refusal, refused, type SqliteRecordStore } from '@idunn/kernel';
+import { openRecordStore, type SqliteRecordStore } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { StateStore } from '@idunn/release';
 import { ALL_KINDS, type DaemonHost } from '../context.ts';
 
 /** Where the work is done, and by whom. */
@@ -30,19 +28,6 @@ export async function scratchIn(parent: string): Promise<AsyncDisposable & { rea
   const path = join(parent, `.idunn-scratch-${process.pid}`);
   await mkdir(path, { mode: 0o700 });
   return { path, [Symbol.asyncDispose]: () => removeTree(path) };
-}
-
-/** The verified copy of databases and directories that may be written meanwhile. Answers its flaws. */
-export async function copyStores(
-  { timers, signal = new AbortController().signal }: MaintenanceContext,
-  orders: { readonly from: string; readonly to: string; readonly stores: readonly StateStore[] },
-): Promise<Outcome<readonly string[]>> {
-  const context = { activation: 'maintenance', timers, signal };
-  const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, context);
-  if (copied.kind === 'copied') return ok((copied.losses ?? []).map(({ text }) => text));
-  return 'because' in copied
-    ? refused(refusal('files-unusable', `${orders.from} could not be copied: ${copied.because}.`))
-    : refused(refusal('backup-no-space', `The disk of ${dirname(orders.to)} has no room for a copy.`));
 }
 
 /** Opens a private copy of a store as a daemon would, and reads every record and the history. Throws `StoreFault`. */

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FleetCheck } from '@idunn/client';
+import { copyStores } from '@idunn/host';
 import {
   entriesBeyond,
   formatOf,
@@ -16,7 +17,7 @@ import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';
 import { listRecords } from '../records.ts';
-import { copyStores, type MaintenanceContext, scratchIn, withCopy } from './context.ts';
+import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {

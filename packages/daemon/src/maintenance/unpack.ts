@@ -1,26 +1,14 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FleetBackup } from '@idunn/client';
-import { type BackupManifest, type CopyContext, runArchiver } from '@idunn/drivers';
+import type { BackupFile } from '@idunn/drivers';
+import { unpackArchive } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { RECORDS } from '../context.ts';
 import { FLEET_STATE } from './content.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
-export const archiverContext = ({
-  timers,
-  signal = new AbortController().signal,
-}: MaintenanceContext): CopyContext => ({
-  activation: 'maintenance',
-  timers,
-  signal,
-});
-
-export const answerOf = (
-  file: string,
-  bytes: number,
-  { fleet, takenAt, flaws, digest }: BackupManifest,
-): FleetBackup => ({
+export const answerOf = ({ file, bytes, manifest: { fleet, takenAt, flaws, digest } }: BackupFile): FleetBackup => ({
   schema: 'idunn.fleet-backup/v1',
   file,
   bytes,
@@ -36,12 +24,7 @@ export async function unpackFleet(
   file: string,
   to: string,
 ): Promise<Outcome<FleetBackup>> {
-  const status = statSync(file, { throwIfNoEntry: false });
-  if (status?.isFile() !== true) {
-    const reason = `${file} cannot be read: it ${status === undefined ? 'does not exist' : 'is not a regular file'}.`;
-    return refused(refusal('backup-unreadable', reason, { remedy: WANTED }));
-  }
-  const unpacked = await runArchiver({ kind: 'unpack', file, to, state: FLEET_STATE }, archiverContext(context));
+  const unpacked = await unpackArchive(context, { file, to, state: FLEET_STATE });
   if (!unpacked.ok) {
     const { code } = unpacked.refusal;
     if (code === 'backup-no-space') return unpacked;
@@ -53,7 +36,7 @@ export async function unpackFleet(
   if (lacking !== undefined)
     return refused(refusal('backup-damaged', `${file} has no ${lacking}.`, { remedy: WANTED }));
   await withCopy(context, join(to, 'idunn', RECORDS), () => Promise.resolve());
-  return ok(answerOf(file, status.size, unpacked.value));
+  return ok(answerOf(unpacked.value));
 }
 
 const WANTED = 'Name a file as idunn backup --fleet wrote it.';

@@ -119,7 +119,7 @@ export async function act(
         return refused(refusal('service-elsewhere', `${moment.service} runs on ${home}.`));
       }
       return backUpMoment(
-        { context: deps.context, backup: deps.drivers.hosts.local.drivers.backup, bucket, copies },
+        { context: deps.context, assemble: deps.drivers.hosts.local.region.assembleBackup, bucket, copies },
         moment,
         by,
         signal,

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
-import { createTraffic } from '@idunn/host';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
@@ -40,12 +39,15 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   if (!made.ok) return made;
   const bucket = made.value;
 
-  // A region has only the daemon's own machine, so it uses that machine's drivers.
-  const { router, routes, acme } = drivers.hosts.local.drivers.traffic;
+  const host = drivers.hosts.local;
   const packages: PackageService = createPackages({
     context,
     records: memberRecords(context),
-    drivers: { ...drivers, acme, router: router.driver },
+    drivers: {
+      ...drivers,
+      acme: host.region.certificates,
+      router: { reloadCertificates: () => host.certificates.reload() },
+    },
     bucket,
     members: () => region.members(),
     claims: () => region.claims(),
@@ -56,12 +58,10 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     // Run both concurrently, so that nothing delays the fence.
     leave: async (service) => (await Promise.all([local.leave(service), packages.handOver(service)]))[0],
   };
-  const traffic = createTraffic({
-    router: router.driver,
+  const traffic = host.region.openTraffic({
     member: settings.machine,
     address: settings.address,
     key: routerKey(key.value),
-    front: routes.region,
     routeOf: (service, release) => packages.routeOf(service, release),
   });
   packages.onRekey((next) => void traffic.rekey(routerKey(next)));

@@ -1,6 +1,5 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
-import { releaseStrayRouter } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../api/serve.ts';
 import { admittedDossier } from '../verify/dossier.ts';
@@ -51,7 +50,7 @@ export class RegionSlot implements MembershipSlot {
     return changed;
   }
 
-  /** Opens the region that fleet.toml names, if any. Does not wait for the bucket. ApiCall it inside `inTurn`. */
+  /** Opens the region that fleet.toml names, if any. Does not wait for the bucket. Call it inside `inTurn`. */
   async open(): Promise<void> {
     const deps = this.#deps();
     const settings = deps.context.fleet.last.fleet.region;
@@ -67,7 +66,7 @@ export class RegionSlot implements MembershipSlot {
     for (const target of deps.context.fleet.last.targets) this.#tell(target);
   }
 
-  /** Called after the machine has left its region. ApiCall it inside `inTurn`. */
+  /** Called after the machine has left its region. Call it inside `inTurn`. */
   async close(): Promise<void> {
     await this.#membership?.stop();
     this.#membership = null;
@@ -107,7 +106,7 @@ export class RegionSlot implements MembershipSlot {
     const { drivers, context } = this.#deps();
     const runsHere = async (service: string): Promise<boolean> =>
       (await admittedDossier(context.store, service))?.plan.region !== undefined;
-    return releaseStrayRouter(drivers.hosts.local.drivers.traffic.router.driver.region, runsHere);
+    return drivers.hosts.local.region.releaseStrayRouter(runsHere);
   }
 
   #tell(target: string): void {

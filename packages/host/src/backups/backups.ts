@@ -3,6 +3,7 @@ import { mkdir, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
 import {
+  assembleBackup,
   type BackupDriver,
   backupAt,
   checkReadable,
@@ -14,13 +15,13 @@ import {
 import { ok, refusal, refused } from '@idunn/kernel';
 import { type Directories } from '@idunn/release';
 import { type HostOptions } from '../options.ts';
-import { type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
+import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
 
 /** Creates the ports that back up and restore the states of this machine, and the driver behind both. */
 export function openBackups(
   { directories, uid, secrets, timers, warn }: Pick<HostOptions, 'directories' | 'uid' | 'secrets' | 'timers' | 'warn'>,
   lease: SqliteLease,
-): { readonly backups: HostBackups; readonly restore: RestorePort; readonly driver: BackupDriver } {
+): Readonly<{ backups: HostBackups; restore: RestorePort; assemble: AssembleBackup; driver: BackupDriver }> {
   const driver = createBackupDriver({
     // Under root, a workload's user makes the copy, and it cannot enter the state directory.
     scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
@@ -57,7 +58,11 @@ export function openBackups(
     },
     discard: async (transaction) => driver.discard(transaction),
   };
-  return { backups, restore: driver, driver };
+  const assemble: AssembleBackup = async (request, signal) => {
+    const file = join(await prepareBackupDirectory(directories, request), request.name);
+    return assembleBackup(driver.scratch, { ...request, file }, signal);
+  };
+  return { backups, assemble, restore: driver, driver };
 }
 
 async function assertBackupOf(target: string, file: string): Promise<void> {

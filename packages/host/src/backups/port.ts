@@ -1,4 +1,4 @@
-import type { BackupFile, BackupListing, TakeRequest, VerifyRequest } from '@idunn/drivers';
+import type { AssembleRequest, BackupFile, BackupListing, TakeRequest, VerifyRequest } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 
 /** Says where the backups of a target are. */
@@ -31,3 +31,9 @@ export interface HostBackups {
   /** Deletes what a restore unpacked, after its transaction has ended. */
   discard(transaction: string): Promise<void>;
 }
+
+/** Makes a backup from stores that the caller fetches. It replaces a file of the same `name` at the location. */
+export type AssembleBackup = (
+  request: Omit<AssembleRequest, 'file'> & BackupLocation & { readonly name: string },
+  signal: AbortSignal,
+) => Promise<Outcome<BackupFile>>;

@@ -1,8 +1,11 @@
-import { publicSigner, withBuildLogs } from '@idunn/drivers';
+import { createSandboxFinder, findBubblewrap, publicSigner, withBuildLogs } from '@idunn/drivers';
+import { type Clock, ownUser, unknown } from '@idunn/kernel';
 import {
+  createDigestMemo,
   createHost,
   createLocalReleaseService,
   type DigestMemo,
+  type HostPort,
   type LocalReleaseOptions,
   loadReleaseMover,
   type ReleaseService,
@@ -39,3 +42,12 @@ export function createReleases(host: HostOptions, { runner, machineFacts, linux 
     mover: () => loadReleaseMover(options),
   };
 }
+
+/** What planning needs to know about this machine, for a fleet that may not exist yet. It changes nothing. */
+export const draftFacts = (environment: HostOptions['environment'], clock: Clock): HostPort =>
+  createHost({
+    digests: createDigestMemo(clock),
+    uid: ownUser().uid,
+    sandbox: createSandboxFinder(() => findBubblewrap(environment['PATH'])),
+    signer: async () => unknown('a draft has no signer yet'),
+  });

@@ -59,7 +59,7 @@ export interface HostUpkeep {
   /** Reads every byte of the release, and checks its provenance by the machine's key. */
   audit(target: string, asked: HostAuditRequest, signal: AbortSignal): Promise<ReleaseFindings>;
   /** Checks that a process manager is there and usable. Absent on Windows, and on an agent that loads no managers. */
-  tryDriver?(driver: ManagerContract['driver']): Promise<DriverTrial>;
+  readonly tryDriver?: (driver: ManagerContract['driver']) => Promise<DriverTrial>;
   releaseDirectory(target: string, release: Digest): Promise<string>;
   /** Each path with its links followed; `null` for one that is not there. */
   realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;

@@ -1,15 +1,28 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { deleteState, gitCachesOf, grantFile, removeActivations } from '@idunn/drivers';
+import {
+  type AttendantDriver,
+  deleteState,
+  gitCachesOf,
+  grantFile,
+  removeActivations,
+  type SqliteLease,
+} from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { auditInThread, isStaticPlan, releaseDirectory, removeBuilds } from '@idunn/release';
-import type { SharedDrivers } from '../host.ts';
 import type { HostOptions } from '../options.ts';
+import type { TrafficDrivers } from '../routes/open-routes.ts';
 import type { Runtime } from '../runtime/port.ts';
 import type { HostUpkeep, TargetFiles } from './port.ts';
 
 type UpkeepOptions = Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'clock'>;
+
+interface UpkeepDrivers extends Pick<Runtime, 'workload' | 'runner' | 'linux'> {
+  readonly attendant: AttendantDriver;
+  readonly lease: SqliteLease;
+  readonly traffic: TrafficDrivers;
+}
 
 /** Deletes a target's releases, stages, pinned inputs and images. */
 export async function removeTargetBuilds(
@@ -23,10 +36,7 @@ export async function removeTargetBuilds(
   await linux?.containers.collectImages();
 }
 
-export function createUpkeep(
-  options: UpkeepOptions,
-  drivers: Pick<Runtime & SharedDrivers, 'workload' | 'attendant' | 'lease' | 'runner' | 'linux' | 'traffic'>,
-): HostUpkeep {
+export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): HostUpkeep {
   const { directories, key, keyring } = options;
   const { workload, attendant, lease, linux, traffic } = drivers;
   return {

@@ -1,0 +1,27 @@
+import type { AcmeDriver } from '@idunn/drivers';
+import type { Refusal } from '@idunn/kernel';
+import type { ReleaseMover } from '@idunn/release';
+import type { AssembleBackup } from '../backups/port.ts';
+import type { TrafficDrivers } from '../routes/open-routes.ts';
+import { releaseStrayRouter } from './stray-router.ts';
+import { createTraffic, type RegionTraffic, type TrafficOptions } from './traffic.ts';
+
+/** What a member of a region needs of its own machine. An agent serves none of it. */
+export interface HostRegion {
+  openTraffic(options: Omit<TrafficOptions, 'router' | 'front'>): RegionTraffic;
+  releaseStrayRouter(runsHere: (service: string) => Promise<boolean>): Promise<Refusal | null>;
+  /** Reads and stores certificates with their keys, which travel with a service. */
+  readonly certificates: Pick<AcmeDriver, 'text' | 'take'>;
+  readonly mover: () => Promise<ReleaseMover>;
+  readonly assembleBackup: AssembleBackup;
+}
+
+export const createRegionHost = (
+  { router, routes, acme }: TrafficDrivers,
+  files: Pick<HostRegion, 'mover' | 'assembleBackup'>,
+): HostRegion => ({
+  ...files,
+  openTraffic: (options) => createTraffic({ ...options, router: router.driver, front: routes.region }),
+  releaseStrayRouter: (runsHere) => releaseStrayRouter(router.driver.region, runsHere),
+  certificates: acme,
+});

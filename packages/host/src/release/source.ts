@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import { createGitSource, type GitSource, type GitSourceOptions, readSecret } from '@idunn/drivers';
+import { removeTree } from '@idunn/kernel/ownership';
+import { stagesDirectory } from '@idunn/release';
+import type { HostOptions } from '../options.ts';
+import type { HostSystem } from '../system/port.ts';
+
+type SourceOptions = Pick<HostOptions, 'directories' | 'secrets'> &
+  Pick<GitSourceOptions, 'clock' | 'reading' | 'subjects'> &
+  Pick<NonNullable<GitSourceOptions['privateOrigins']>, 'access'>;
+
+/** Reads repositories with this machine's git, ssh and sandbox. */
+export async function openSource(system: HostSystem, options: SourceOptions): Promise<GitSource> {
+  const { directories, secrets, access, ...rest } = options;
+  const find = (name: string): string | null => system.findProgram(name);
+  const keys = join(directories.runtime, 'deploy-keys');
+  // A crash during a fetch may have left a deploy key.
+  await removeTree(keys);
+  return createGitSource({
+    ...rest,
+    git: find('git') ?? 'git',
+    bubblewrap: () => find('bwrap'),
+    cache: join(directories.cache, 'git'),
+    stages: stagesDirectory(directories.cache),
+    pushes: join(directories.state, 'pushes'),
+    privateOrigins: { access, readSecret: (secret) => readSecret(secret, secrets), ssh: { find, keys } },
+  });
+}
