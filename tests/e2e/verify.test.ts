@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { existsSync, globSync } from 'node:fs';
 import { chmod, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { inspect, verify } from '@idunn/schemas';
+import { addWebWorker, WEB } from '../../proofs/lib/web-worker.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
+import { needsGroups } from './lib/groups.ts';
+import { until } from './lib/until.ts';
 
 /** Each check that is not ok, as `check verdict`, with the exit code in front. */
 async function verified(fleet: Fleet, ...words: string[]): Promise<(string | number)[]> {
@@ -76,4 +80,29 @@ test('I2: inspect shows and verify re-checks a live target, from the commit to t
     return Buffer.from(JSON.stringify(forged));
   });
   assert.deepEqual(await verified(fleet), [1, 'provenance differs', 'provenance signature differs']);
+});
+
+test('I6: verify passes after the daemon died between Ready and admission', { skip: needsGroups }, async (t) => {
+  const { target } = WEB;
+  const fleet = await makeFleet(t);
+  const daemon = await fleet.daemon();
+  // A worker starts after Ready, and the admission waits until it has settled.
+  await addWebWorker(fleet, Number(new URL(fleet.url).port) + 20, 5_000);
+  const up = fleet.up(target);
+  await until(
+    () => globSync(join(fleet.work, 'logs', target, '*@worker.log')),
+    (logs) => logs.length > 0,
+  );
+  process.kill(daemon, 'SIGKILL');
+  await until(
+    () => existsSync(`/proc/${daemon}/fd/0`),
+    (lives) => !lives,
+  );
+  await fleet.daemon();
+  await up;
+  const { code, out } = await until(
+    () => fleet.idunn('verify', target),
+    (ran) => !ran.err.includes('nothing-admitted'),
+  );
+  assert.equal(code, 0, out);
 });

@@ -20,6 +20,8 @@ export const USER_SHARE = {
 export const MAX_LINKS = 4;
 /** The limit on bytes buffered for one link. A slower link is closed, and gets the full state when it reconnects. */
 export const MAX_LINK_BACKLOG_BYTES = 8 * 1024 * 1024;
+/** A new link gets the Ready receipts of this many of the newest activations. They must fit its backlog. */
+export const MAX_RESENT_RECEIPTS = 512;
 /** The limit on bytes of hints buffered for one workload. Further hints are dropped. */
 export const MAX_HINT_BACKLOG_BYTES = 65_536;
 /** How long presences that changed nothing are batched under one signature, in milliseconds. */

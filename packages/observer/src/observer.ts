@@ -27,7 +27,7 @@ import {
 } from '@idunn/readiness';
 import type { ObserverLedger } from './ledger/ledger.ts';
 import type { Trails } from './ledger/trails.ts';
-import { REFRESH_MS } from './limits.ts';
+import { MAX_RESENT_RECEIPTS, REFRESH_MS } from './limits.ts';
 import { pages } from './voice/pages.ts';
 import type { SignedLine, Voice } from './voice/voice.ts';
 
@@ -43,6 +43,8 @@ interface Heard {
   /** The last correlation that was pushed for this activation. */
   told: Correlated | null;
   ready: { readonly receipt: Digest; readonly epoch: number | null; readonly presenceSequence: number } | null;
+  /** The signed line that `ready` names. */
+  receiptLine?: SignedLine;
   staleTimer: (() => void) | null;
 }
 
@@ -178,6 +180,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     } else if (heard.ready === null || heard.ready.epoch !== present.epoch) {
       const { line, receipt } = voice.ready(heard.key, present);
       heard.ready = { receipt, epoch: present.epoch, presenceSequence: present.sequence };
+      heard.receiptLine = line;
       news.push(line);
     }
     // Send the statement and the receipt together, because a handover waits for both.
@@ -337,7 +340,13 @@ export function createObserver(ports: ObserverPorts): Observer {
       const standings = [...ledger.incarnations()].map(([key]) => standingOf(key));
       const all = pages(standings);
       const last = all.pop() ?? [];
-      return [...all.map((page) => voice.batch('roster', page)), voice.batch('roster-end', last)];
+      // The daemon that first got a receipt may have died before it stored it with the admission.
+      const receipts = [...byKey.values()].flatMap(({ ready, receiptLine }) => (ready && receiptLine) ?? []);
+      return [
+        ...receipts.slice(-MAX_RESENT_RECEIPTS),
+        ...all.map((page) => voice.batch('roster', page)),
+        voice.batch('roster-end', last),
+      ];
     },
 
     onActivated(listener) {

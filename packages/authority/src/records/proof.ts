@@ -28,8 +28,8 @@ export const readyProofSchema = z
     presenceSequence: z.int().nonnegative(),
     receipt: nameSchema,
     /**
-     * The envelope as the observer signed it. `null` if only its digest was received, at bootstrap or after a
-     * reconnection.
+     * The envelope as the observer signed it. `null` if only its digest was received, at bootstrap or from an
+     * observer that did not resend it.
      */
     envelope: envelopeSchema.nullable(),
     transaction: nameSchema,

@@ -50,8 +50,9 @@ export class Correlations {
     return this.#put({ ...held, ready: { receipt, activation, epoch, sequence, observedAtMs: atMs, envelope } });
   }
 
-  standing(standing: ObservedStatus, atMs: number): Correlation | null {
+  standing(standing: ObservedStatus, atMs: number, receipts: ReadonlyMap<Digest, Envelope> | null): Correlation | null {
     const { incarnation, activation, present, ready } = standing;
+    const envelope = ready && receipts?.get(ready.receipt);
     const before = this.get(incarnation)?.ready ?? null;
     return this.#put({
       incarnation,
@@ -77,6 +78,7 @@ export class Correlations {
                 epoch: ready.epoch,
                 sequence: ready.presenceSequence,
                 observedAtMs: atMs,
+                ...(envelope && { envelope }),
               },
       disagreements: standing.disagreements.map(plain),
     });

@@ -151,6 +151,14 @@ test('a daemon that comes later gets everything that stands', async () => {
     many.map((one) => receiptOf(second, one.key)),
     receipts,
   );
+  const envelopes = many
+    .map(({ key }) => second.read(key))
+    .map((word) => word.kind === 'seen' && word.value.ready?.envelope);
+  assert.deepEqual(
+    envelopes.map((one) => one && digestJson(one)),
+    receipts,
+    'it gets the signed receipts too',
+  );
 });
 
 test('I10: a link on which nothing is heard is down, whatever the socket says', async () => {

@@ -139,7 +139,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
       case 'receipt':
         return tell(correlations.ready(word, nowMs));
       case 'standings':
-        for (const standing of word.standings) tell(correlations.standing(standing, nowMs));
+        for (const standing of word.standings) tell(correlations.standing(standing, nowMs, word.receipts));
         if (word.roster === 'roster-end' && !link.up) {
           link.up = true;
           stands(null);

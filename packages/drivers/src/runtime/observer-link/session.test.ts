@@ -117,3 +117,14 @@ test('I4: what another key signed, or what is about something else than it says,
   receive(statement(14).replace('"type":"statement"', '"type":"gossip"'));
   assert.equal(words.length, 1);
 });
+
+test('I5: a resent receipt makes nothing Ready by itself, and is dropped after the roster', () => {
+  const { words, dropped, receive, challenge } = open();
+  const about = { incarnation: ghost.key, activation: ghost.activation.activation, epoch: 1, presenceSequence: 1 };
+  const receipt = said('receipt', 5, { ...about, presence: `sha256:${'a'.repeat(64)}` }, { subject: ghost.key });
+  receive(welcome(challenge(), 10));
+  receive(receipt);
+  receive(said('batch', 11, { kind: 'roster-end', standings: [] }));
+  receive(receipt);
+  assert.deepEqual([words.map(({ kind }) => kind), dropped.length], [['welcome', 'standings'], 1]);
+});

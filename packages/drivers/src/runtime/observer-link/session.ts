@@ -45,6 +45,7 @@ export type ObserverWord =
   | { readonly kind: 'receipt'; readonly receipt: ReadyReceipt; readonly digest: Digest; readonly envelope: Envelope }
   | {
       readonly kind: 'standings';
+      readonly receipts: ReadonlyMap<Digest, Envelope> | null;
       readonly standings: readonly ObservedStatus[];
       readonly roster: 'refresh' | 'roster' | 'roster-end';
     }
@@ -81,6 +82,8 @@ export class Session {
   /** The last sequence of the observer; `null` before its welcome. */
   #heard: number | null = null;
   #requestSequence = 0;
+  /** Receipts from before the roster, by digest; `null` after it. Only one that the roster names counts (I5). */
+  #resent: Map<Digest, Envelope> | null = new Map();
 
   constructor(socket: SessionSocket, options: SessionOptions, hear: (word: ObserverWord) => void) {
     this.#socket = socket;
@@ -88,8 +91,8 @@ export class Session {
     this.#challenge = digestBytes(options.ids.fresh('challenge')).slice('sha256:'.length);
     const read = lineReader((type, envelope) => {
       const word = this.#open(type, envelope);
-      if (word.ok) hear(word.value);
-      else options.log(`a ${type.slice(0, 32)} of the observer was dropped: ${word.refusal.reason}`);
+      if (!word.ok) options.log(`a ${type.slice(0, 32)} of the observer was dropped: ${word.refusal.reason}`);
+      else if (word.value !== null) hear(word.value);
     });
     socket.on('data', (chunk: Buffer) => {
       if (!read(chunk)) socket.destroy();
@@ -110,7 +113,7 @@ export class Session {
     this.#socket.write(`${JSON.stringify({ type, envelope })}\n`);
   }
 
-  #open(type: string, envelope: unknown): Outcome<ObserverWord> {
+  #open(type: string, envelope: unknown): Outcome<ObserverWord | null> {
     switch (type) {
       case 'welcome':
         return then(this.#verify('welcome', envelope, welcomeSchema), (welcome) => this.#welcome(welcome));
@@ -119,19 +122,26 @@ export class Session {
           this.#inOrder(statement.header, statement.incarnation, { kind: 'statement', statement }),
         );
       case 'receipt':
-        return then(this.#verify('receipt', envelope, readyReceiptSchema), (receipt) =>
-          this.#inOrder(receipt.header, receipt.incarnation, {
+        return then(this.#verify('receipt', envelope, readyReceiptSchema), (receipt) => {
+          // Its form was checked when it was opened.
+          const word = {
             kind: 'receipt',
             receipt,
             digest: digestJson(envelope),
-            // Its form was checked when it was opened.
             envelope: envelope as Envelope,
-          }),
-        );
+          } as const;
+          if (this.#resent === null || this.#heard === null)
+            return this.#inOrder(receipt.header, receipt.incarnation, word);
+          this.#resent.set(word.digest, word.envelope);
+          return ok(null);
+        });
       case 'batch':
-        return then(this.#verify('batch', envelope, batchSchema), ({ header, kind, standings }) =>
-          this.#inOrder(header, this.#options.audience.fleet, { kind: 'standings', standings, roster: kind }),
-        );
+        return then(this.#verify('batch', envelope, batchSchema), ({ header, kind, standings }) => {
+          const word = { kind: 'standings', standings, roster: kind, receipts: this.#resent } as const;
+          const heard = this.#inOrder(header, this.#options.audience.fleet, word);
+          if (heard.ok && kind === 'roster-end') this.#resent = null;
+          return heard;
+        });
       case 'ack':
         return then(this.#verify('ack', envelope, ackSchema), ({ header, refusal }) =>
           this.#inOrder(header, this.#options.audience.fleet, { kind: 'ack', requestId: header.requestId, refusal }),
