@@ -57,6 +57,11 @@ test('a state on an agent’s machine is backed up and restored there, as far as
   await succeeds('up', 'ghostlight');
   await write('kept');
   assert.match(await fails('backup', 'ghostlight'), /agent-not-granted[^]*powers = \["backups"\]/);
+  const leftByRemoval = async () =>
+    must(await fleet.client.removal('ghostlight', { deleteState: false })).leaves.flatMap(({ what, path }) =>
+      what === 'backups' ? path : [],
+    );
+  assert.deepEqual(await leftByRemoval(), []);
 
   await grant(['ghostlight'], ['backups']);
   const { file } = JSON.parse(await succeeds('backup', 'ghostlight', '--json'));
@@ -80,6 +85,7 @@ test('a state on an agent’s machine is backed up and restored there, as far as
   await setState(`backup_root = "${disk}"\nbackup_schedule = "0 0 1 1 *"`);
   const [scheduled] = await until(backups, (all) => all.length > 0);
   assert.deepEqual([scheduled?.kind, dirname(scheduled?.file ?? '')], ['scheduled', disk]);
+  assert.deepEqual(await leftByRemoval(), [`raven:${dirname(file)}`, `raven:${disk}`]);
 });
 
 test('a state on an agent’s machine is migrated, a failure is undone, and old backups are pruned', {

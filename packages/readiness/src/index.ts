@@ -30,8 +30,12 @@ export {
 export { deriveExpected, incarnationKey, type PlanFacts, type SealedFacts } from './model/derive-expected.ts';
 export type * from './model/expected.ts';
 export {
+  describeRuntime,
+  instanceOf,
   isSameRuntime,
   mainProcess,
+  type OpaqueIdentity,
+  opaqueIdentitySchema,
   type ProcessIdentity,
   processIdentitySchema,
   provesAllProcessesGone,

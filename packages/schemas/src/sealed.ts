@@ -75,11 +75,11 @@ export const dossier = z.object({
   incarnation: incarnationKey,
   transaction: z.string(),
   sealedAt: instant,
-  /** Where the release is installed, on the daemon's machine. */
+  /** Where the release is installed, as its host names it. */
   directory: z.string(),
   plan,
   release: sealedRelease,
-  /** `null` when it is not the admitted incarnation. */
+  /** `null` when it is not the admitted incarnation, or its host has no pids. */
   process: observedProcess.nullable(),
   /** The observer's receipt that the admission was based on. `null` if this is not the admitted incarnation. */
   receipt: z.string().nullable(),

@@ -74,6 +74,8 @@ const admitted = z
     revision: z.string(),
     activation: z.string(),
     processes: z.array(z.object({ pid: z.int() })),
+    /** On a host without pids, `processes` is empty, and this names what was seen running. */
+    instance: z.exactOptional(z.string()),
     /** The recipe's additional processes. `detail` says how one exited, or why it cannot be observed. */
     companions: z.exactOptional(
       z.array(

@@ -39,7 +39,7 @@ export const lives = (pid: number): boolean => {
   }
 };
 
-export const pidOf = ({ identity }: WorkloadHandle): number => identity.pid;
+export const pidOf = ({ identity }: WorkloadHandle): number => ('pid' in identity ? identity.pid : Number.NaN);
 
 /** Real programs of Windows in `root`. Each `daemon()` stands for an agent that was started again. */
 export function benchIn(root: string) {

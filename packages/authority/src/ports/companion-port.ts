@@ -7,7 +7,7 @@ export type CompanionRun = { readonly name: string; readonly run: number } & (
   | {
       /** `starting`: the companion runs, but has not yet been verified against the seal (I2). */
       readonly state: 'starting' | 'running';
-      readonly pid: number;
+      readonly pid: number | null;
       readonly runningMs: number;
     }
   /** `how` completes a sentence about the run, such as `exited with code 3`. `asked`: `stopCompanions` stopped it. */

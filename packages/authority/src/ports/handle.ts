@@ -1,10 +1,13 @@
 import type { Digest } from '@idunn/kernel';
 import {
+  describeRuntime,
   startedInBoot as identityIsOfBoot,
   provesAllProcessesGone as identityProvesGone,
+  instanceOf,
   isSameRuntime,
   mainProcess,
   type ObservedRuntime,
+  type OpaqueIdentity,
   type ProcessIdentity,
   type WindowsIdentity,
 } from '@idunn/readiness';
@@ -27,9 +30,9 @@ export type ProcessHandle = DriverHandle<'process', ProcessIdentity>;
 export type WindowsHandle = DriverHandle<'windows', WindowsIdentity>;
 
 /** A union tagged by `driver`, with one member for each workload driver. */
-export type WorkloadHandle = ProcessHandle | WindowsHandle;
+export type WorkloadHandle = ProcessHandle | WindowsHandle | DriverHandle<'opaque', OpaqueIdentity>;
 
-/** A launch that may still have a running process. `pid` is `null` if none of its processes could be inspected. */
+/** A launch that may still have a running process. `pid` is `null` if the host can name none. */
 export interface RunningLaunch {
   readonly activation: string;
   readonly pid: number | null;
@@ -44,17 +47,19 @@ export const startedInBoot = ({ identity }: WorkloadHandle, bootId: string): boo
 
 /** Whether a store's lock holder, as reported by the lease driver, is this program. */
 export const isLockHolder = ({ identity }: WorkloadHandle, holder: unknown): boolean =>
-  mainProcess(identity).pid === holder;
+  holder === (mainProcess(identity)?.pid ?? instanceOf(identity));
 
 /** Describes how the observed process differs from the started one. `null` if they are the same. */
 export function identityMismatch({ activation, identity }: WorkloadHandle, seen: ObservedRuntime): string | null {
   if (isSameRuntime(identity, seen.identity)) return null;
-  const { pid, startTime } = mainProcess(seen.identity);
-  return `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${mainProcess(identity).pid}.`;
+  return `Observed: ${describeRuntime(seen.identity)}; ${activation} was started as ${describeRuntime(identity)}.`;
 }
 
 /** What `status` shows. */
-export const processesOf = ({ identity }: ObservedRuntime) => [{ pid: mainProcess(identity).pid }];
+export function processesOf({ identity }: ObservedRuntime): { processes: { pid: number }[]; instance?: string } {
+  const [main, instance] = [mainProcess(identity), instanceOf(identity)];
+  return { processes: main === null ? [] : [{ pid: main.pid }], ...(instance !== null && { instance }) };
+}
 
 export const describeLaunch = ({ activation, pid }: RunningLaunch): string =>
   `${activation}, which ${pid === null ? 'may still run' : `runs as process ${pid}`}`;

@@ -1,6 +1,7 @@
 import {
   activationSchema as activationDocumentSchema,
   observedRuntimeSchema,
+  opaqueIdentitySchema,
   processIdentitySchema,
   windowsIdentitySchema,
 } from '@idunn/readiness';
@@ -19,6 +20,7 @@ const handleFields = {
 export const handleSchema = z.discriminatedUnion('driver', [
   z.strictObject(handleFields),
   z.strictObject({ ...handleFields, driver: z.literal('windows'), identity: windowsIdentitySchema }),
+  z.strictObject({ ...handleFields, driver: z.literal('opaque'), identity: opaqueIdentitySchema }),
 ]);
 
 /** What is deployed: a sealed release under its plan. */

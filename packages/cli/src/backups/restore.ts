@@ -73,4 +73,4 @@ async function awaitReturn(
 
 /** The stopped process stays admitted until a restart has taken the lease and the route. */
 const serves = ({ transaction, admitted }: TargetStatus): boolean =>
-  transaction === null && admitted !== null && admitted.processes.length > 0;
+  transaction === null && admitted !== null && (admitted.processes.length > 0 || admitted.instance !== undefined);

@@ -1,4 +1,3 @@
-import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
@@ -43,15 +42,16 @@ export async function rehearseMove(
 ): Promise<Outcome<AdoptionRehearsal>> {
   const { context, drivers, rehearsed } = deps;
   const { target, stores } = request;
-  const { adoption } = drivers.hosts.local;
+  const { adoption, upkeep } = drivers.hosts.local;
   const { clock, ids } = context.machine;
   const askedMs = clock.monotonicMs();
   const plan = await planOf(deps, request, signal);
   if (!plan.ok) return plan;
   const planMs = clock.monotonicMs() - askedMs;
   const { launch, state, health, rehearsal } = plan.value;
+  const [root] = await upkeep.realPaths(target, [state.root]);
   for (const store of stores) {
-    const why = whyUnfit(plan.value, store) ?? (await adoption.whyNoWayBack(store));
+    const why = whyUnfit(plan.value, root ?? state.root, store) ?? (await adoption.whyNoWayBack(store));
     if (why !== null) return refused(why);
   }
   // A restore goes by the release that served last, if there is one.
@@ -105,8 +105,11 @@ async function planOf(
 }
 
 /** I1: the program that Idunn starts must not reach what the unit writes. */
-function whyUnfit({ target, launch, state, rehearsal }: StatefulPlan, { original }: AdoptedStore): Refusal | null {
-  const root = realpathSync(state.root);
+function whyUnfit(
+  { target, launch, state, rehearsal }: StatefulPlan,
+  root: string,
+  { original }: AdoptedStore,
+): Refusal | null {
   if (join(original, '/').startsWith(join(root, '/')) || root.startsWith(join(original, '/'))) {
     const remedy = 'Give state.root in the binding a new, empty directory.';
     return refusal('adopt-state-fixed', `The state root ${state.root} overlaps ${original}.`, { remedy });

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -16,7 +15,9 @@ export async function returnState(
   const served = await new BackupKeeper(context, drivers).servedPlan(target);
   const gone = await engine.whyStateGone(target, served?.state ?? null);
   if (gone !== null) return refused(gone);
-  const change = changeOf(request, served?.state ?? null);
+  const paths = stores.map(({ path }) => join(root, path));
+  const lacking = paths[(await drivers.hosts.local.upkeep.realPaths(target, paths)).indexOf(null)];
+  const change = lacking === undefined ? changeOf(request, served?.state ?? null) : `${lacking} is gone`;
   if (change !== null) {
     const remedy = 'Roll back to a build with the state of the adoption, or keep Idunn with idunn adopt UNIT --finish.';
     return refused(
@@ -31,8 +32,6 @@ export async function returnState(
 
 /** How the state differs from the one that was adopted, in words; `null` if it does not. */
 function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: StateContract | null): string | null {
-  const lacking = stores.find(({ path }) => !existsSync(join(root, path)));
-  if (lacking !== undefined) return `${join(root, lacking.path)} is gone`;
   if (now === null) return null;
   if (now.root !== root) return `it has moved from ${root} to ${now.root}`;
   if (now.schema !== stateSchema) return `its schema has changed from ${stateSchema} to ${now.schema}`;

@@ -40,9 +40,15 @@ export async function previewRemoval(
   const stores = state === undefined ? [] : stateEntries(state).map((entry) => join(state.root, entry));
   const boundRoot = binding?.node === machine ? binding.state?.root : undefined;
   const roots = await existing([...new Set([state?.root, boundRoot])].filter((root) => root !== undefined));
-  const backups = new Set(
-    [undefined, binding].map((one) => backupDirectory(directories, backupSettings(target, one).location)),
-  );
+  // `state.backup_root` is a path only on the machine that the binding names.
+  const locationsOn = (node: string) =>
+    [undefined, ...(binding?.node === node ? [binding] : [])].map((one) => backupSettings(target, one).location);
+  const backups = new Set(locationsOn(context.machine.name).map((one) => backupDirectory(directories, one)));
+  const remote = new Set<string>();
+  for (const location of machine === context.machine.name || state === undefined ? [] : locationsOn(machine)) {
+    const listed = await hostUnlessRemoved(drivers, machine)?.backups?.list(location);
+    if (listed?.ok && listed.value.backups.length > 0) remote.add(shown(listed.value.directory));
+  }
   const own = [
     ...[...backups].map((path) => ({ what: 'backups', path }) as const),
     { what: 'binding', path: bound?.document.file ?? join(fleet.directory, 'bindings', `${target}.toml`) },
@@ -64,6 +70,7 @@ export async function previewRemoval(
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,
       ),
+      ...[...remote].map((path) => ({ what: 'backups', path }) as const),
       ...named.filter((_, at) => real[at] !== null),
     ],
   });

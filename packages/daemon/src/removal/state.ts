@@ -4,7 +4,7 @@ import { fleetOn } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { RecordedState } from './records.ts';
 
-type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates'>;
+type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups'>;
 
 export interface StateDrivers {
   readonly hosts: { on(machine: string): StateHost };

@@ -44,8 +44,10 @@ async function processAnswer(
   { handle, release, document }: NonNullable<Dossier['body']>,
   workload: Pick<WorkloadPort, 'observe'>,
   hasSocket: boolean,
-): Promise<NonNullable<DossierAnswer['process']>> {
-  const { pid, startTime, controlGroup } = mainProcess(handle.identity);
+): Promise<DossierAnswer['process']> {
+  const main = mainProcess(handle.identity);
+  if (main === null) return null;
+  const { pid, startTime, controlGroup } = main;
   const seen = await workload.observe(handle, release);
   const runtime = seen.kind === 'seen' ? seen.value : null;
   return {

@@ -22,8 +22,9 @@ export function companionChecks(
       ...(entry?.digest === sealed.value.entry?.digest ? [] : ['entry']),
       ...(argv === launchedArgv ? [] : ['argv']),
     ];
+    const who = process.pid === null ? companion.name : `pid ${process.pid}`;
     return others.length === 0
-      ? { check, verdict: 'ok', detail: `pid ${process.pid}: executable, entry and argv are as sealed` }
-      : { check, verdict: 'differs', detail: `pid ${process.pid} has another ${others.join(' and ')}` };
+      ? { check, verdict: 'ok', detail: `${who}: executable, entry and argv are as sealed` }
+      : { check, verdict: 'differs', detail: `${who} has another ${others.join(' and ')}` };
   });
 }

@@ -1,5 +1,5 @@
 import type { Evidence } from '@idunn/kernel';
-import { mainProcess, type ObservedRuntime } from '@idunn/readiness';
+import { describeRuntime, type ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -18,17 +18,16 @@ export function runtimeChecks(
   if (body === null) return [];
   const check = 'process';
   if (observed.kind === 'unknown') return [{ check, verdict: 'unknown', detail: observed.because }];
-  const { pid } = mainProcess(body.handle.identity);
+  const admitted = describeRuntime(body.handle.identity);
   if (observed.kind === 'absent') {
-    return [{ check, verdict: 'differs', detail: `exactly this process, pid ${pid}, is gone` }];
+    return [{ check, verdict: 'differs', detail: `exactly this process, ${admitted}, is gone` }];
   }
   const { identity, executable, argv, entry, gate } = observed.value;
   if (gate !== undefined) {
-    return [{ check, verdict: 'differs', detail: `pid ${pid} is a launcher that waits; the program does not run` }];
+    return [{ check, verdict: 'differs', detail: `a launcher waits as ${admitted}; the program does not run` }];
   }
-  const found = mainProcess(identity);
   return [
-    { check, verdict: 'ok', detail: `pid ${found.pid}, the one that was admitted, start ${found.startTime}` },
+    { check, verdict: 'ok', detail: `${describeRuntime(identity)}, the one that was admitted` },
     same('executable', executable, release.executableDigest, 'was sealed'),
     body.handle.argv === undefined
       ? { check: 'argv', verdict: 'unknown', detail: 'how it was launched is not on record' }

@@ -16,13 +16,14 @@ export interface HostAuditRequest {
 /** What `idunn verify` needs to know about the disk and the companions. */
 export interface ReleaseFindings {
   readonly checks: readonly AuditCheck[];
+  /** Identifies the installed entry. The caller only compares it with that of the running program. */
   readonly entryPlace: { readonly device: string; readonly inode: string } | null;
   /** The Unix socket that the program listens on, if it has one. */
   readonly socket?: string;
   readonly companions: readonly {
     readonly name: string;
     /** Only for messages. */
-    readonly pid: number;
+    readonly pid: number | null;
     readonly observed: Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>;
   }[];
 }

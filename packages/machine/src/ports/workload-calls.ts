@@ -39,7 +39,7 @@ const start = z.enum(['embedded', 'overlapping', 'gated']);
 const { launch, health } = is;
 const run = { name, run: count };
 const companion = z.union([
-  object({ ...run, state: z.enum(['starting', 'running']), pid: count, runningMs: ms }),
+  object({ ...run, state: z.enum(['starting', 'running']), pid: count.nullable(), runningMs: ms }),
   object({ ...run, state: z.literal('ended'), how: text, asked: z.literal(true).exactOptional() }),
 ]);
 const job = object({ activation: name, job: name });

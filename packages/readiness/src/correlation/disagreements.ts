@@ -1,5 +1,5 @@
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '../model/expected.ts';
-import { reportedPid } from '../model/identity.ts';
+import { instanceOf, reportedPid } from '../model/identity.ts';
 import type { Disagreement, DisagreementCode, Presence } from '../model/presence.ts';
 
 /** One incarnation's three sources. None can substitute for another (I4). */
@@ -37,10 +37,10 @@ function incarnation({ key, expected, activation, presence }: CorrelationSources
 /** The reporting process must be the one that the driver started. The right keys are not enough (I2, I4). */
 function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
   const pid = reportedPid(observed.identity);
-  if (presence.pid === pid) return [];
-  return [
-    disagreement('runtime-identity-mismatch', `the presence says pid ${presence.pid}, the driver observed ${pid}`),
-  ];
+  const [what, said, seen] =
+    pid === null ? ['instance', presence.instance, instanceOf(observed.identity)] : ['pid', presence.pid, pid];
+  const detail = `the presence says ${what} ${said ?? 'none'}, the driver observed ${seen}`;
+  return said === seen ? [] : [disagreement('runtime-identity-mismatch', detail)];
 }
 
 /**

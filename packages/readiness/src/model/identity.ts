@@ -49,32 +49,51 @@ export const windowsIdentitySchema = z.strictObject({
   user: z.string().min(1).max(256),
 });
 
+/** A run on a host that has no pids. The host chooses `instance`, and never uses it for another run. */
+export const opaqueIdentitySchema = z.strictObject({ kind: z.literal('opaque'), instance: z.string().min(1).max(256) });
+export type OpaqueIdentity = Readonly<z.infer<typeof opaqueIdentitySchema>>;
+
 /**
  * Distinguishes one run of a program from every other. A union tagged by `kind`, with one member for each workload
  * driver.
  */
-export type RuntimeIdentity = ProcessIdentity | WindowsIdentity;
+export type RuntimeIdentity = ProcessIdentity | WindowsIdentity | OpaqueIdentity;
 
 export const runtimeIdentitySchema = z.discriminatedUnion('kind', [
   processIdentitySchema,
   windowsIdentitySchema,
+  opaqueIdentitySchema,
 ]) satisfies z.ZodType<RuntimeIdentity>;
 
 // Only an identity's own driver reads its fields. All other code uses these functions, which a new driver must extend.
 
 export const isSameRuntime = (one: RuntimeIdentity, other: RuntimeIdentity): boolean =>
-  one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
+  one.kind === 'opaque' || other.kind === 'opaque'
+    ? instanceOf(one) === instanceOf(other)
+    : one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
 
-export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolean => identity.bootId === bootId;
+/** An opaque run belongs to no boot, so no reboot proves that it has ended. */
+export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolean =>
+  identity.kind === 'opaque' || identity.bootId === bootId;
 
 /** Reflects the driver's capability when this process started, possibly under an earlier daemon. */
 export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean =>
-  identity.kind === 'windows-process' || identity.controlGroup !== null;
+  identity.kind === 'windows-process' || (identity.kind === 'linux-process' && identity.controlGroup !== null);
 
 /** The pid that the program names in its presence and in its proof on the channel. */
-export const reportedPid = (identity: RuntimeIdentity): number =>
-  (identity.kind === 'linux-process' ? identity.inner : undefined) ?? identity.pid;
+export const reportedPid = (identity: RuntimeIdentity): number | null =>
+  (identity.kind === 'linux-process' ? identity.inner : undefined) ?? mainProcess(identity)?.pid ?? null;
 
 /** The program's main process as its machine sees it. It owns the program's sockets and locks; `status` shows it. */
-export const mainProcess = (identity: RuntimeIdentity): Pick<ProcessIdentity, 'pid' | 'startTime' | 'controlGroup'> =>
-  identity.kind === 'linux-process' ? identity : { ...identity, controlGroup: null };
+export const mainProcess = (
+  identity: RuntimeIdentity,
+): Pick<ProcessIdentity, 'pid' | 'startTime' | 'controlGroup'> | null =>
+  identity.kind === 'opaque' ? null : { controlGroup: null, ...identity };
+
+/** What names a run that has no main process. */
+export const instanceOf = (identity: RuntimeIdentity): string | null =>
+  identity.kind === 'opaque' ? identity.instance : null;
+
+/** For messages. */
+export const describeRuntime = (identity: RuntimeIdentity): string =>
+  identity.kind === 'opaque' ? identity.instance : `pid ${identity.pid}, start ${identity.startTime}`;

@@ -1,7 +1,7 @@
 import { headerSchema } from '@idunn/kernel';
 import { z } from 'zod';
 import type { Activation, Expected, ObservedRuntime } from './expected.ts';
-import { runtimeIdentitySchema } from './identity.ts';
+import { opaqueIdentitySchema, runtimeIdentitySchema } from './identity.ts';
 import type { Presence, PresentStatement, ReadyReceipt } from './presence.ts';
 import {
   capabilities,
@@ -67,6 +67,7 @@ export const presenceSchema = z.strictObject({
   activation: word,
   state: presenceState,
   pid: z.int().positive(),
+  instance: z.exactOptional(opaqueIdentitySchema.shape.instance),
   epoch: epoch.nullable(),
   endpoint: endpoint.nullable(),
   stateSchema: word.nullable(),

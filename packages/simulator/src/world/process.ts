@@ -183,6 +183,7 @@ export class Process {
       activation: this.id,
       state: this.state,
       pid: this.behaviour === 'other-process' ? 1 : this.handle.identity.pid,
+      instance: `run-${this.behaviour === 'other-process' ? 1 : this.handle.identity.pid}`,
       epoch: claimed ?? (this.state === 'active' || this.state === 'degraded' ? this.granted : null),
       endpoint: this.behaviour === 'other-endpoint' ? { host: '127.0.0.1', port: 1 } : activation.endpoint,
       stateSchema: this.behaviour === 'other-schema' ? 'events-v0' : this.stateSchema,

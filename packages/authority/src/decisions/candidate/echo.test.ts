@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal, seen } from '@idunn/kernel';
+import { mainProcess } from '@idunn/readiness';
 import { replicaOf } from '../../records/replica.ts';
 import {
   alive,
@@ -30,12 +31,12 @@ test('F22, I7: an incumbent that hangs in a write is gone past; a stranger that 
     };
   };
   const echoed = (activation: string) => ({ kind: 'echo', plan, activation, nonce: 'n' }) as const;
-  const on = step({ answers: busy([old.handle.identity.pid], 2) });
+  const on = step({ answers: busy([mainProcess(old.handle.identity)?.pid ?? 0], 2) });
   assert.ok(on.kind === 'persist' && on.state.phase === 'incumbent-fenced');
   assert.deepEqual(on.state.passage.echoed, [], 'the fence is the end of its tree');
   for (const [pids, attempts] of [
-    [[old.handle.identity.pid], 1],
-    [[old.handle.identity.pid, 4_711], 2],
+    [[mainProcess(old.handle.identity)?.pid ?? 0], 1],
+    [[mainProcess(old.handle.identity)?.pid ?? 0, 4_711], 2],
     [[4_711], 9],
     [[], 9],
   ] as const) {

@@ -154,7 +154,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             build: admitted.build,
             revision: admitted.revision,
             activation: admitted.document.activation,
-            processes: process?.kind === 'seen' ? processesOf(process.value) : [],
+            ...(process?.kind === 'seen' ? processesOf(process.value) : { processes: [] }),
             ...companions,
             admittedAt: isoAt(admitted.admittedAt),
           },

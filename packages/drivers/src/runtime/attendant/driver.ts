@@ -302,7 +302,9 @@ class Attendants implements AttendantDriver {
 
   async #attend(line: Line): Promise<Outcome<unknown>> {
     const { activation, identity } = line.handle;
-    const { pid, startTime } = mainProcess(identity);
+    const main = mainProcess(identity);
+    if (main === null) throw new TypeError(`${activation} is no process of this machine`);
+    const { pid, startTime } = main;
     const directory = this.#options.activationDirectory(activation);
     const answer = await this.#link.call('attend', { activation, directory, pid, startTime }, ANSWER_MS);
     if (answer.kind === 'value') {

@@ -204,7 +204,8 @@ class Channels implements ChannelDriver {
       this.#from ??= ownStandpoint(clock.bootId);
       return reach({ ...where, main: handle.identity, from: this.#from }, openWithinMs);
     }
-    if (reachPipe === undefined) throw new TypeError('this channel reaches no process of Windows');
+    if (!('pid' in handle.identity) || !reachPipe)
+      throw new TypeError(`this channel cannot reach ${handle.activation}`);
     return reachPipe({ ...where, main: handle.identity }, openWithinMs);
   }
 

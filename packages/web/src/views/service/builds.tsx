@@ -73,7 +73,7 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
           Process:
             admitted?.activation === activation &&
             words(
-              isOutOfSight(status) ? UNKNOWN : `${pids?.join(', ') || 'none seen'},`,
+              isOutOfSight(status) ? UNKNOWN : `${pids?.join(', ') || admitted?.instance || 'none seen'},`,
               'admitted',
               <Ago at={admitted.admittedAt} />,
             ),

@@ -1,0 +1,1 @@
+export { createVerifier, type VerifierParts } from '../verify/verify.ts';
