@@ -1,7 +1,7 @@
 import { pipeline } from 'node:stream/promises';
 import { type Extract, extract } from 'tar-stream';
 
-type TarEntry = Extract extends AsyncIterable<infer Entry> ? Entry : never;
+export type TarEntry = Extract extends AsyncIterable<infer Entry> ? Entry : never;
 
 /** The entries of a tar stream. The next one skips what is unread of the last. Throws if the source fails. */
 export async function* tarEntries(source: AsyncIterable<Uint8Array>, signal?: AbortSignal): AsyncGenerator<TarEntry> {

@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { extract, type Header, type Pack } from 'tar-stream';
+import { tarEntries } from '@idunn/release/tar';
+import type { Header, Pack } from 'tar-stream';
 import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
 
 type Entry = Partial<Header> & Pick<Header, 'name'>;
@@ -51,17 +52,13 @@ export function homeOf(user: string, accounts: string): string | null {
  */
 export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<string> {
   let accounts = '';
-  const entries = extract();
-  // Ignore the error here, because the loop below also receives it.
-  pipeline(files, entries).catch(() => {});
-  for await (const entry of entries) {
+  for await (const entry of tarEntries(files)) {
     const opened = openedEntry(entry.header, workingDirectory);
     const { name, size } = entry.header;
     if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
       accounts = (await buffer(entry)).toString();
     } else if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));
     else if (opened !== null) tar.entry(opened);
-    entry.resume();
   }
   return accounts;
 }

@@ -1,9 +1,10 @@
 import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
+import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import { extract, type Header } from 'tar-stream';
+import { tarEntries } from '@idunn/release/tar';
+import type { Header } from 'tar-stream';
 import { keptMode } from '../copy/copy-file.ts';
 import {
   type ArchiveEntry,
@@ -40,34 +41,27 @@ export const readManifest = (file: string): Promise<BackupManifest> =>
 
 /** Reads a backup and compares its content with its manifest. Throws with the first thing that is wrong. */
 export async function readArchive(file: string, sink: ArchiveSink): Promise<BackupManifest> {
-  const tar = extract();
-  const reading = pipeline(createReadStream(file), createGunzip({ chunkSize: 131_072 }), tar);
-  // The loop below receives the same error.
-  reading.catch(() => {});
+  // The callback ignores an error, because the loop below receives it.
+  const tar = pipeline(createReadStream(file), createGunzip({ chunkSize: 131_072 }), () => {});
   const content = new ContentDigest();
   const directories = new Set(['.']);
   let manifest: BackupManifest | null = null;
-  try {
-    for await (const stream of tar) {
-      const chunks = stream as AsyncIterable<Uint8Array>;
-      if (manifest === null) {
-        manifest = await manifestIn(stream.header, chunks);
-        if (!sink.begin(manifest)) return manifest;
-        continue;
-      }
-      const entry = entryOf(stream.header);
-      // Requiring a real parent directory prevents writing through a link.
-      if (!directories.has(dirname(entry.path))) throw new Error(`${entry.path} lies in no directory of the backup`);
-      if (entry.type === 'directory') directories.add(entry.path);
-      content.begin(entry);
-      if (content.contentBytes > manifest.contentBytes || content.entries > manifest.entries) {
-        throw new Error('it holds more than its manifest says');
-      }
-      await sink.entry(entry, detailsOf(stream.header), digested(chunks, content));
+  for await (const stream of tarEntries(tar)) {
+    const chunks = stream as AsyncIterable<Uint8Array>;
+    if (manifest === null) {
+      manifest = await manifestIn(stream.header, chunks);
+      if (!sink.begin(manifest)) return manifest;
+      continue;
     }
-    await reading;
-  } finally {
-    tar.destroy();
+    const entry = entryOf(stream.header);
+    // Requiring a real parent directory prevents writing through a link.
+    if (!directories.has(dirname(entry.path))) throw new Error(`${entry.path} lies in no directory of the backup`);
+    if (entry.type === 'directory') directories.add(entry.path);
+    content.begin(entry);
+    if (content.contentBytes > manifest.contentBytes || content.entries > manifest.entries) {
+      throw new Error('it holds more than its manifest says');
+    }
+    await sink.entry(entry, detailsOf(stream.header), digested(chunks, content));
   }
   if (manifest === null) throw new Error('it is empty');
   if (content.end().digest !== manifest.digest)
