@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { LadderAnswer } from '@idunn/client';
-import { type Clock, isCode, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Clock, isCode, type Json, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import type { DirectoryOwner, Fleet } from '@idunn/release';
 import { ladderAnswer, problem } from '@idunn/schemas';
@@ -33,7 +33,7 @@ export async function readLadder(
   const printed = observed === 'late' ? await run(words) : observed;
   const late = `idunn ladder graph --observe did not end within ${LOOK_LIMIT_MS / 1_000} s.`;
   if (printed === 'late') return refused(refusal('ladder-not-read', late));
-  const topology = jsonOf(printed.out);
+  const topology = parseJsonOrNull(printed.out);
   const readAt = new Date(clock.wallMs()).toISOString();
   const answer = ladderAnswer.safeParse({ schema: 'idunn.ladder-view/v1', file, places, topology, readAt });
   if (answer.success) {
@@ -63,12 +63,4 @@ export function runCommand(words: readonly string[], variables: DirectoryOwner['
       resolve(error?.killed === true ? 'late' : { out, err: err || (error?.message ?? '') }),
     );
   });
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

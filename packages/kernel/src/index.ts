@@ -71,7 +71,7 @@ export { openBox, type SealedBox, sealBox } from './crypto/sealed-box.ts';
 export { DIGEST_PATTERN, type Digest, digestBytes, digestJson, isDigest } from './digest.ts';
 export { isErrno, messageOf } from './errors.ts';
 export { absent, type Evidence, seen, unknown } from './evidence.ts';
-export type { Json, JsonObject } from './json.ts';
+export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
 export { Loop } from './loop.ts';
 export { isPrivateAddress } from './private-address.ts';
 export { type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';

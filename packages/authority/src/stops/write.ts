@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { lstat, mkdir, open, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { readStop, type StopFile } from './read.ts';
 import { encodeStop, type StopRecord } from './record.ts';
 
@@ -46,7 +46,7 @@ export async function writeStop(about: StopFile, change: StopChange): Promise<Ou
     return refused(refusal('stop-not-written', `${file}: ${(error as Error).message}`));
   }
   try {
-    await syncDirectory(dirname(file));
+    await syncToDisk(dirname(file));
     return ok(record);
   } catch (error) {
     // The file is in place, so any reader finds it now (F28).
@@ -77,15 +77,6 @@ async function place(file: string, bytes: Buffer): Promise<void> {
     // Override the umask, because a daemon that runs as another user must read the file.
     await handle.chmod(0o644);
     await handle.writeFile(bytes);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
     await handle.sync();
   } finally {
     await handle.close();

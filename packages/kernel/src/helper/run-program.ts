@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
+import { parseJsonOrNull } from '../json.ts';
 
 /** The default timeout. */
 const LIMIT_MS = 600_000;
@@ -55,16 +56,8 @@ export function runProgram<Answer>(program: URL, orders: object, context: CopyCo
       withdraw();
       signal.removeEventListener('abort', stop);
       const because = complained.trim() || 'its process exited without a result';
-      resolve((answerIn(said) as Answer | null) ?? { kind: 'failed', because });
+      resolve((parseJsonOrNull(said) as Answer | null) ?? { kind: 'failed', because });
     });
     child.stdin.on('error', () => {}).end(JSON.stringify(orders));
   });
-}
-
-function answerIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -4,9 +4,6 @@ import { type Clearance, requireCovers } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
 import type { Placed, ReleaseChanges, ReleaseOperations } from './port.ts';
 
-/** The message of an error that a started change threw. */
-const faultOf = (error: unknown): string => messageOf(error);
-
 /**
  * Performs one change, if `covered` (the result of a clearance check) allows it. It records the intent, makes the
  * change, and records the outcome. `change` runs only if the check passed and the intent was recorded.
@@ -30,7 +27,7 @@ export async function guardedChange<T>(
   const outcome = await change().catch(
     (error: unknown): Outcome<T> => ({
       ok: false,
-      refusal: refusal('ladder-operation-failed', `${what} ${namespace} ended in a fault: ${faultOf(error)}.`),
+      refusal: refusal('ladder-operation-failed', `${what} ${namespace} ended in a fault: ${messageOf(error)}.`),
     }),
   );
   const detail = outcome.ok ? {} : { code: outcome.refusal.code, reason: outcome.refusal.reason };

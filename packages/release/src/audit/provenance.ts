@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { canonicalJson, digestBytes, usableKey, verifyEnvelope } from '@idunn/kernel';
+import { canonicalJson, digestBytes, parseJsonOrNull, usableKey, verifyEnvelope } from '@idunn/kernel';
 import { PROVENANCE } from '../adapters/release-store.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { IN_TOTO_PAYLOAD_TYPE, observationsOf, provenanceStatement } from '../seal/provenance.ts';
@@ -34,7 +34,7 @@ export async function auditProvenance(
   const usable = usableKey(key, 'authority', { kind: 'history', madeAtMs: sealedAtMs });
   if (!usable.ok) return [bytes, differs('provenance signature', usable.refusal.reason)];
   const opened = verifyEnvelope({
-    envelope: parsed(text),
+    envelope: parseJsonOrNull(text),
     keys: [usable.value],
     payloadType: IN_TOTO_PAYLOAD_TYPE,
     // The statement grows with each file of the release, so the limit is the size of the file that was read.
@@ -51,12 +51,4 @@ export async function auditProvenance(
       ? good('provenance statement', 'it states this plan, these inputs and these artifacts')
       : differs('provenance statement', 'it is signed but does not state this plan and these artifacts'),
   ];
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { type Digest, findProgram, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, findProgram, type Outcome, ok, within } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
 import { createLanes, rebased } from '@idunn/release';
 import { readCarried } from './carried.ts';
@@ -84,9 +84,7 @@ export function createPackages(options: PackagesOptions): PackageService {
     stop: () => keeper.stop(),
     refresh: () => keeper.lookAtAll(),
     async handOver(service) {
-      const late = Promise.withResolvers<void>();
-      const cancel = timers.after(LAST_SECRETS_MS, late.resolve);
-      await Promise.race([keeper.lookAt(service), late.promise]).finally(cancel);
+      await within(timers, LAST_SECRETS_MS, keeper.lookAt(service));
     },
     troubles: keeper.troubles,
     onRekey: keeper.key.onRekey,

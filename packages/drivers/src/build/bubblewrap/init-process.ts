@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Clock, Timers } from '@idunn/kernel';
+import { type Clock, parseJsonOrNull, type Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import { z } from 'zod';
 import { identify, ownStandpoint, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
@@ -50,7 +50,7 @@ export class InitProcess {
   static async leftIn(stageRoot: string, clock: Clock): Promise<InitProcess | null> {
     const text = await readFile(join(stageRoot, RECORD), 'utf8').catch(() => null);
     if (text === null) return null;
-    const parsed = record.safeParse(parse(text));
+    const parsed = record.safeParse(parseJsonOrNull(text));
     return parsed.success ? new InitProcess(parsed.data, ownStandpoint(clock.bootId)) : null;
   }
 
@@ -71,13 +71,5 @@ export class InitProcess {
       };
       look();
     });
-  }
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
   }
 }

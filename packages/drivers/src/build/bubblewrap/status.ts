@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 
 /** Bubblewrap's status messages are short. */
@@ -24,7 +25,7 @@ export function readStatus(from: Readable | null): SandboxStatus {
     const lines = text.split('\n');
     text = lines.pop() ?? '';
     for (const one of lines) {
-      const parsed = line.safeParse(parse(one));
+      const parsed = line.safeParse(parseJsonOrNull(one));
       if (!parsed.success) continue;
       if (parsed.data['child-pid'] !== undefined) init.resolve(parsed.data['child-pid']);
       if (parsed.data['exit-code'] !== undefined) exited = true;
@@ -38,12 +39,4 @@ export function readStatus(from: Readable | null): SandboxStatus {
   from?.setEncoding('utf8').on('data', take).once('end', end).once('error', end).once('close', end);
   if (from === null) end();
   return { init: init.promise, began: began.promise };
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -7,6 +7,7 @@ import {
   type Outcome,
   ok,
   openEnvelope,
+  parseJsonOrNull,
   publicKeyOf,
   refusal,
   refused,
@@ -229,7 +230,7 @@ export async function readActivation(
     return refused(refusal('activation-not-minted', `Activation ${activation} has no directory ${files.directory}.`));
   }
   const opened = openEnvelope({
-    envelope: parseOrNull(text),
+    envelope: parseJsonOrNull(text),
     keys: [verificationKeyOf(authorityKey)],
     schema: 'idunn.activation/v1',
     shape: statementSchema,
@@ -248,7 +249,7 @@ const launchSchema = z.looseObject({ header: headerSchema, attended: z.looseObje
 export async function isAttended(options: WorkloadDriverOptions, activation: string): Promise<boolean> {
   const text = await readIfThere(activationFiles(options.roots.runtime, activation).launch);
   const opened = openEnvelope({
-    envelope: parseOrNull(text ?? ''),
+    envelope: parseJsonOrNull(text ?? ''),
     keys: [verificationKeyOf(options.authorityKey)],
     schema: 'idunn.launch/v1',
     shape: launchSchema,
@@ -258,22 +259,14 @@ export async function isAttended(options: WorkloadDriverOptions, activation: str
   return opened.ok && opened.value.payload.attended !== undefined;
 }
 
-function parseOrNull(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-}
-
 /**
  * Reads the activation record without checking its signature; `null` if unreadable. Use it only where a forged record
  * could do no harm.
  */
 function saidIn(files: ActivationFiles): Activation | null {
   const text = readOwnIfThere(files.activation) ?? '';
-  const envelope = z.object({ payload: z.string() }).safeParse(parseOrNull(text));
-  const payload = parseOrNull(Buffer.from(envelope.data?.payload ?? '', 'base64').toString());
+  const envelope = z.object({ payload: z.string() }).safeParse(parseJsonOrNull(text));
+  const payload = parseJsonOrNull(Buffer.from(envelope.data?.payload ?? '', 'base64').toString());
   return statementSchema.safeParse(payload).data?.record ?? null;
 }
 

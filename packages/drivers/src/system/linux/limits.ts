@@ -1,6 +1,5 @@
-import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isExecutable, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ResourceLimits } from '@idunn/release';
 import { isDirectory } from '../files.ts';
 import { delegateController, type Hierarchy, makeGroup, removeGroup, setGroup } from './control-group.ts';
@@ -90,16 +89,7 @@ export function dropLimits(deps: Pick<LimitDeps, 'hierarchies' | 'name'>): void 
 
 /** The first `prlimit` that may be run. */
 export function findPrlimit(): string | null {
-  return ['/usr/bin/prlimit', '/bin/prlimit'].find(executable) ?? null;
-}
-
-function executable(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return ['/usr/bin/prlimit', '/bin/prlimit'].find(isExecutable) ?? null;
 }
 
 const notEnforceable = (limit: string): Outcome<never> =>

@@ -1,25 +1,11 @@
-import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
 import type { Claim } from '../../model/claim.ts';
 import type { Run } from '../../model/words.ts';
-import type { Bucket } from '../../ports/bucket.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
-import type { Copies } from '../../ports/copies.ts';
+import type { RegionPorts } from '../../ports/region.ts';
 import type { Roster } from '../../ports/roster.ts';
-import type { Packages, Services } from '../../ports/services.ts';
-import type { Traffic } from '../../ports/traffic.ts';
 
 /** Everything that the claims' engine may touch. */
-export interface ClaimsPorts {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly ids: Ids;
-  /** Opened with `REGION_RECORD_KINDS`. */
-  readonly store: RecordStore;
-  readonly bucket: Bucket;
-  readonly copies: Copies;
-  readonly services: Services;
-  readonly packages: Packages;
-  readonly traffic: Traffic;
+export interface ClaimsPorts extends Omit<RegionPorts, 'machine'> {
   readonly roster: Roster;
 }
 
