@@ -22,7 +22,7 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
-import { isBusy, isThere } from '@idunn/kernel/state-files';
+import { isThere } from '@idunn/kernel/state-files';
 import type { StateContract, StateStore } from '@idunn/release';
 import { formerCarriers, leaseCarriers } from '../../system/user/lease-carriers.ts';
 import {
@@ -39,14 +39,12 @@ import { placeOf, type SwapPosition } from './place.ts';
 import { markState, StateLooks } from './state-marks.ts';
 import type { LeaseConnection, NextRow } from './store-connection.ts';
 import { createStoreFile, inspectRoot, type Owner } from './store-file.ts';
+import { Busy, StoreLocks } from './store-locks.ts';
 import { WarmConnections } from './warm-connections.ts';
 import { writersOf } from './write-lock.ts';
 
 /** How long `prepare`, `read` and `writeNonce` retry a busy database. */
 const PATIENCE_MS = 2_000;
-/** The lock is retried without a pause for this long, and then once per millisecond. */
-const EAGER_MS = 200;
-const PAUSE_MS = 1;
 
 /** One step of a swap: rows at `start` become `next`. Rows at a position in `pass` are already further on. */
 interface Step {
@@ -55,22 +53,13 @@ interface Step {
   readonly next: NextRow;
 }
 
-/** Thrown internally when the deadline passes while another process holds the store's lock. */
-class Busy extends Error {
-  readonly store: string;
-  constructor(store: string) {
-    super(`the store ${store} is held`);
-    this.store = store;
-  }
-}
-
 /**
  * The lease port itself, blocking where SQLite and fsync block; `createSqliteLease` runs it off the main loop. Every
  * write is one `BEGIN IMMEDIATE` without a busy timeout, tried again and again until its deadline.
  */
 export class LeaseStores implements LeasePort {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #timers: Timers;
+  readonly #locks: StoreLocks;
   readonly #warm = new WarmConnections();
   readonly #looks = new StateLooks();
   /** State roots that were released, and not prepared or swapped since. */
@@ -78,7 +67,7 @@ export class LeaseStores implements LeasePort {
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, timers: Timers) {
     this.#clock = clock;
-    this.#timers = timers;
+    this.#locks = new StoreLocks(clock, timers, this.#warm);
   }
 
   async prepare(state: StateContract): Promise<Outcome<LeaseRows>> {
@@ -122,7 +111,7 @@ export class LeaseStores implements LeasePort {
     return this.#attempt(state, async () => {
       const deadlineMs = this.#clock.monotonicMs() + PATIENCE_MS;
       for (const store of leaseCarriers(state)) {
-        await this.#locked([store], state, deadlineMs, ([connection]) => connection?.writeNonce(nonce));
+        await this.#locks.write([store], state, deadlineMs, ([connection]) => connection?.writeNonce(nonce));
       }
       return ok('written');
     });
@@ -162,10 +151,10 @@ export class LeaseStores implements LeasePort {
       for (const store of stores) {
         if (!there.value.has(store.id)) createStoreFile(state.root, store.path, owner.value);
         // A restored copy may have lost its journal mode.
-        await this.#patiently(store, deadlineMs, () => this.#open(state, store).enterWal());
+        await this.#locks.retry(store, deadlineMs, () => this.#open(state, store).enterWal());
       }
       const claimed = claim.kind === 'seen' ? claim.value.highestEpoch : 0;
-      const rows = await this.#locked(stores, state, deadlineMs, (all) =>
+      const rows = await this.#locks.write(stores, state, deadlineMs, (all) =>
         adoptRows(state, all, Math.max(least, claimed)),
       );
       return ok(Object.fromEntries(rows.map((row, index) => [stores[index]?.id, row])));
@@ -247,7 +236,7 @@ export class LeaseStores implements LeasePort {
     deadlineMs: number,
     { start, pass, next }: Step,
   ): Promise<boolean> {
-    return this.#locked(stores, state, deadlineMs, (connections) => {
+    return this.#locks.write(stores, state, deadlineMs, (connections) => {
       const placed = connections.map((connection) => {
         const row = connection.row();
         return { connection, place: row === null ? ('elsewhere' as const) : placeOf(row, state.stateId, request) };
@@ -264,7 +253,7 @@ export class LeaseStores implements LeasePort {
     const deadlineMs = this.#clock.monotonicMs() + PATIENCE_MS;
     const rows: Record<string, LeaseRow> = {};
     for (const store of leaseCarriers(state)) {
-      const row = await this.#patiently(store, deadlineMs, () => this.#open(state, store).row());
+      const row = await this.#locks.retry(store, deadlineMs, () => this.#open(state, store).row());
       if (row === null) return unknown(`the store ${store.id} has no lease row`);
       rows[store.id] = row;
     }
@@ -281,13 +270,13 @@ export class LeaseStores implements LeasePort {
     if (!there.has(store.id)) createStoreFile(state.root, store.path, owner);
     const deadlineMs = this.#clock.monotonicMs() + PATIENCE_MS;
     const path = pathOf(state, store);
-    const mode = await this.#patiently(store, deadlineMs, () => {
+    const mode = await this.#locks.retry(store, deadlineMs, () => {
       const connection = this.#open(state, store);
       if (connection.empty) connection.enterWal();
       return connection.journalMode();
     });
     if (mode !== 'wal') return refused(refusal('store-not-wal', `The store ${path} is in journal mode ${mode}.`));
-    const row = await this.#patiently(store, deadlineMs, () => this.#open(state, store).row());
+    const row = await this.#locks.retry(store, deadlineMs, () => this.#open(state, store).row());
     if (row !== null) return row.stateId === state.stateId ? ok(row) : foreign(path, row, state);
     const claim = readClaimFile(state.root);
     if (claim.kind === 'unknown' || (claim.kind === 'seen' && claim.value.stores.includes(store.id))) {
@@ -295,7 +284,7 @@ export class LeaseStores implements LeasePort {
     }
     const [first] = others;
     const next: NextRow = first ?? { epoch: 0, activation: null, release: null, stateSchema: state.schema };
-    await this.#locked([store], state, deadlineMs, ([connection]) => {
+    await this.#locks.write([store], state, deadlineMs, ([connection]) => {
       if (connection?.row() === null) connection.createRow(state.stateId, next);
     });
     return ok({ stateId: state.stateId, nonce: null, ...pick(next) });
@@ -308,7 +297,7 @@ export class LeaseStores implements LeasePort {
     const left = await this.#rowLeft(state);
     if (left === null || !Object.values(rows).every((row) => row.epoch < left.epoch)) return rows;
     const carriers = leaseCarriers(state);
-    await this.#locked(carriers, state, this.#clock.monotonicMs() + PATIENCE_MS, (connections) => {
+    await this.#locks.write(carriers, state, this.#clock.monotonicMs() + PATIENCE_MS, (connections) => {
       for (const connection of connections) connection.update(left);
     });
     return Object.fromEntries(Object.entries(rows).map(([id, row]) => [id, { ...row, ...pick(left) }]));
@@ -321,66 +310,11 @@ export class LeaseStores implements LeasePort {
     const deadlineMs = this.#clock.monotonicMs() + PATIENCE_MS;
     let newest: LeaseRow | null = null;
     for (const store of former) {
-      const row = await this.#patiently(store, deadlineMs, () => this.#open(state, store).row());
+      const row = await this.#locks.retry(store, deadlineMs, () => this.#open(state, store).row());
       if (row === null) throw new Error(`the lease row of ${store.id} is missing`);
       if (newest === null || row.epoch > newest.epoch) newest = row;
     }
     return newest;
-  }
-
-  /**
-   * Runs `act` under the write locks of all the stores and commits. If one lock is busy, it releases all, which
-   * prevents a deadlock.
-   */
-  async #locked<T>(
-    stores: readonly StateStore[],
-    state: StateContract,
-    deadlineMs: number,
-    act: (connections: readonly LeaseConnection[]) => T,
-  ): Promise<T> {
-    const startedMs = this.#clock.monotonicMs();
-    for (;;) {
-      const connections: LeaseConnection[] = [];
-      let held = '';
-      try {
-        for (const store of stores) {
-          held = store.id;
-          const connection = this.#open(state, store);
-          connection.begin();
-          connections.push(connection);
-        }
-        const result = act(connections);
-        for (const connection of connections) connection.commit();
-        return result;
-      } catch (error) {
-        for (const connection of connections) connection.rollback();
-        if (!isBusy(error)) throw error;
-      }
-      await this.#pause(startedMs, deadlineMs, held);
-    }
-  }
-
-  /** Repeats a read that met a recovery or an exclusive lock. */
-  async #patiently<T>(store: StateStore, deadlineMs: number, act: () => T): Promise<T> {
-    const startedMs = this.#clock.monotonicMs();
-    for (;;) {
-      try {
-        return act();
-      } catch (error) {
-        if (!isBusy(error)) throw error;
-      }
-      await this.#pause(startedMs, deadlineMs, store.id);
-    }
-  }
-
-  async #pause(startedMs: number, deadlineMs: number, held: string): Promise<void> {
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs >= deadlineMs) throw new Busy(held);
-    const eager = nowMs - startedMs < EAGER_MS;
-    await new Promise<void>((resolve) => {
-      if (eager) setImmediate(resolve);
-      else this.#timers.after(PAUSE_MS, resolve);
-    });
   }
 
   #open(state: StateContract, store: StateStore): LeaseConnection {
