@@ -45,7 +45,10 @@ export async function settle(stage: Stage, deeds: Deeds, orders: Orders): Promis
   };
 }
 
-async function release({ fleet }: Stage): Promise<void> {
+async function release(stage: Stage): Promise<void> {
+  const { fleet } = stage;
+  // A queued `up` builds the head of the branch when its turn comes. A head that hangs would make each one time out.
+  for (const target of TARGETS) await stage.commit(target, 'good');
   for (const { pid } of found(fleet)) signal(pid, 'SIGCONT');
   for (const kind of ['freeze', 'hold']) {
     for (const target of TARGETS) {
