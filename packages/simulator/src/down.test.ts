@@ -27,6 +27,8 @@ const remains = (world: World): readonly string[] => [
   ...(world.named('app')?.activation ? ['a lease holder'] : []),
 ];
 
+const isStateOpen = (world: World): boolean => world.stateOf('app').openIn?.alive === true;
+
 /** The kind of each record that is on the disk. */
 function recordKinds({ ledger }: World): readonly string[] {
   const kept = new Map<string, string>();
@@ -50,11 +52,16 @@ test('I6: a target goes down through a death at every write and effect, and leav
   for await (const [crashAt, simulation] of withEachDeath(ordered('down', { stores: 3, routed: true }))) {
     const { violations, world, crashes } = await simulation.run();
     deaths += crashes;
-    assert.deepEqual([crashAt, violations, remains(world)], [crashAt, [], []]);
+    assert.deepEqual([crashAt, violations, remains(world), isStateOpen(world)], [crashAt, [], [], false]);
     const view = await simulation.ask((engine) => engine.target('app'));
     assert.deepEqual([view?.admitted, view?.down?.actor, view?.incidents], [null, 'ops', []]);
   }
   assert.ok(deaths > 12, `${deaths} crash points`);
+});
+
+test('the simulator sees a down that leaves the state open', async () => {
+  const ports = ({ upkeep: _upkeep, ...others }: EnginePorts): EnginePorts => others;
+  assert.equal(isStateOpen((await new Simulation(ordered('down'), { ports }).run()).world), true);
 });
 
 test('I6: a removal goes on from a death at every write and effect, and leaves only its own record', async () => {

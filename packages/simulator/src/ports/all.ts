@@ -9,7 +9,7 @@ import { fakeContracts } from './checker.ts';
 import { fakeFreeze } from './freeze.ts';
 import { withGiven } from './given.ts';
 import { fakeJobs } from './jobs.ts';
-import { fakeLease } from './lease.ts';
+import { fakeLease, fakeUpkeep } from './lease.ts';
 import type { Life } from './life.ts';
 import { fakeMigration } from './migration.ts';
 import { fakeObserver } from './observer.ts';
@@ -58,6 +58,7 @@ export function fakePorts(
       contracts: fakeContracts(life),
       revocations: fakeRevocations(world, life),
       removal: fakeRemoval(world, life),
+      upkeep: fakeUpkeep(world, life),
       ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),

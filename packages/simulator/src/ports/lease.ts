@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { LeasePort, LeaseRow, LeaseRows, OwnerClaim, SwapAnswer } from '@idunn/authority';
+import type { LeasePort, LeaseRow, LeaseRows, MachinePorts, OwnerClaim, SwapAnswer } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, type Refusal, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { Process } from '../world/process.ts';
@@ -31,6 +31,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
   const rowsOf = (state: StateContract): LeaseRows => Object.fromEntries(placeOf(state));
   const set = (state: StateContract, store: string, row: LeaseRow): void => {
     placeOf(state).set(store, row);
+    rootOf(state).openIn = life;
     world.ledger.note({
       kind: 'row',
       store: `${targetOf(state)}/${store}`,
@@ -212,6 +213,14 @@ export function fakeLease(world: World, life: Life): LeasePort {
       ),
   };
 }
+
+export const fakeUpkeep = (world: World, life: Life): NonNullable<MachinePorts['upkeep']> => ({
+  closeState: (_target, state) =>
+    life.effect('close-state', () => {
+      delete world.stateOf(targetOf(state)).openIn;
+      return null;
+    }),
+});
 
 /** Whether the process hangs in its own write, blocking every other writer. */
 const holds = ({ alive, behaviour, writing, activation }: Process, target: string): boolean =>

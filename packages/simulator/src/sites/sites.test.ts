@@ -4,6 +4,8 @@ import { type Decision, type DeployEvidence, decide, type TransactionRecord } fr
 import { absent, ok, refusal } from '@idunn/kernel';
 import { dice } from '../seed.ts';
 import type { Broken } from '../simulation.ts';
+import { pointsTried } from '../sweep.ts';
+import { EVERY_POINT } from '../testing/stride.ts';
 import { commitOf } from '../world/sources.ts';
 import type { SitePromise } from './testing/disk.ts';
 import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
@@ -40,6 +42,42 @@ for (const mishap of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
     }
   });
 }
+
+const CUTS = {
+  'a reset': { forMs: 100, noticedAfterMs: 0 },
+  'a cut that outlasts every deadline': { forMs: 150_000, noticedAfterMs: 8_000 },
+  'a cut in which the daemon dies': { forMs: 4_000, noticedAfterMs: 1_000, meanwhile: 'death' },
+} as const;
+for (const [name, cut] of Object.entries(CUTS)) {
+  test(`I10: ${name} at a call to the site's agent changes no outcome`, async () => {
+    const life = { seed: 1, steps: [...LIFE, 'remove'] } as const;
+    const { points } = (await new SiteRun({ ...life, cuts: [] }).run()).network;
+    assert.ok(points.some((point) => point.name === 'after flip'));
+    for (const point of pointsTried(1, points.length, EVERY_POINT ? 1 : 7)) {
+      const { outcomes, disk } = await new SiteRun({ ...life, cuts: [{ ...cut, atMs: 0, point }] }).run();
+      assert.deepEqual(
+        [points[point - 1]?.name, outcomes.join(), disk.violations, disk.link, disk.directories.size, disk.isRouted],
+        [points[point - 1]?.name, 'admitted,admitted,unchanged,done,admitted,done', [], null, 0, false],
+      );
+    }
+  });
+}
+
+test('I10: the status of a site on a silent machine is unknown, and blames only the machine', async () => {
+  const done = await new SiteRun({ seed: 1, steps: ['up 1'], cuts: [] }).run();
+  done.network.cut({ forMs: 200_000, noticedAfterMs: 0 });
+  await done.time.run(() => false, done.time.nowMs + 150_000);
+  assert.deepEqual((await statusOf(done))?.static?.served, { state: 'unknown', directory: null });
+  assert.deepEqual([...new Set(done.engine?.incidents().map(({ code }) => code))], ['agent-silent']);
+  await done.time.run(() => false, done.time.nowMs + 60_000);
+  assert.deepEqual([(await statusOf(done))?.static?.served?.state, done.engine?.incidents()], ['release', []]);
+});
+
+test('a site goes down by itself when its machine is destroyed, and can be removed', async () => {
+  const steps = ['up 1', 'destroy the machine', 'down', 'remove'] as const;
+  const { outcomes, engine } = await new SiteRun({ seed: 1, steps, cuts: [] }).run();
+  assert.deepEqual([outcomes, engine?.incidents()], [['admitted', 'unchanged', 'done'], []]);
+});
 
 const ENDS: readonly (readonly [Mishap, readonly string[]])[] = [
   ['cancel', ['admitted', 'cancelled: cancelled-by-operator']],

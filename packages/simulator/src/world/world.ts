@@ -22,6 +22,8 @@ export interface StateRoot {
   lacks?: boolean;
   /** The marker says that a program runs under the claim of this epoch. */
   inUseAt?: number | undefined;
+  /** The daemon that keeps the stores open, from a change of the lease until it closes them or dies. */
+  openIn?: { readonly alive: boolean };
   /** The machine that the state was copied to. */
   machine?: string;
   /** The last restore that started to swap the stores. */

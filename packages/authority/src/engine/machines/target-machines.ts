@@ -5,7 +5,7 @@ import { hiddenBy, type IncidentCode } from '../../model/incident-code.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { FleetPorts, MachinePorts } from '../../ports/engine-ports.ts';
 import type { MachineLink } from '../../ports/machine-link.ts';
-import { onDuty, type TargetRecord } from '../../records/target.ts';
+import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import { MachineHearing, SILENT_INCIDENT_MS } from './hearing.ts';
@@ -77,13 +77,13 @@ export class TargetMachines {
   troubles({ target, record, runs }: Resident): { causes: Causes; unsure: ReadonlySet<IncidentCode> } | null {
     const machine = this.of(target)?.evidence;
     if (machine === undefined || machine.standing === 'attached' || machine.standing === 'destroyed') return null;
-    const replica = record === null ? null : onDuty(record.value);
-    if (replica === null && runs.size === 0) return null;
+    const serving = record === null ? null : (onDuty(record.value) ?? servedSite(record.value));
+    if (serving === null && runs.size === 0) return null;
     const causes = new Map<IncidentCode, string>();
     const { code, reason } = silenceOf(machine);
     const isDue = this.#given.clock.monotonicMs() - machine.sinceMs >= SILENT_INCIDENT_MS;
     if (isDue || code === 'machine-removed') causes.set(code, reason);
-    if (replica !== null && isRevoked({ barred: this.#around.barred() }, replica.build)) {
+    if (serving !== null && isRevoked({ barred: this.#around.barred() }, serving.build)) {
       causes.set('release-revoked', `Its revoked build may still run on ${machine.name}, until that agent is back.`);
     }
     return { causes, unsure: new Set([code, ...hiddenBy(['agent-silent'])]) };

@@ -21,7 +21,7 @@ export function twoMachines(world: World, ports: EnginePorts): Record<'local' | 
     });
   };
   const [workloadOn, channelOn] = [shared(ports.workload), shared(ports.channel)];
-  const { release, lease, route, jobs, removal, migration, restore } = ports;
+  const { release, lease, route, jobs, removal, migration, restore, site, upkeep } = ports;
   const on = (machine: string): MachinePorts => ({
     release,
     route,
@@ -38,6 +38,8 @@ export function twoMachines(world: World, ports: EnginePorts): Record<'local' | 
     ...(removal && { removal }),
     ...(migration && { migration }),
     ...(restore && { restore }),
+    ...(site && { site }),
+    ...(upkeep && { upkeep }),
   });
   return { local: on('local'), raven: on(RAVEN) };
 }

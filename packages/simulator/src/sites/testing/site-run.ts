@@ -2,12 +2,15 @@ import { type Command, createEngine, type EngineApi, type EnginePorts, RECORD_KI
 import { digestJson, ok, StoreFault } from '@idunn/kernel';
 import { type AnyPlan, type ReleasePort, type StaticPlan } from '@idunn/release';
 import { fakeStore } from '../../fake-store.ts';
+import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
+import { behindNetwork } from '../../machines/testing/raven.ts';
 import { fakePorts } from '../../ports/all.ts';
 import { type Fate, Life, LostAnswer } from '../../ports/life.ts';
+import type { NetworkCut } from '../../scenario.ts';
 import { dice } from '../../seed.ts';
 import type { Broken } from '../../simulation.ts';
 import { VirtualTime } from '../../virtual-time.ts';
-import { digestOf, planFor, refOf, sealedFor } from '../../world/sources.ts';
+import { digestOf, planFor, refOf, sealedFor, type TargetShape } from '../../world/sources.ts';
 import { World } from '../../world/world.ts';
 import { SiteDisk } from './disk.ts';
 
@@ -17,7 +20,7 @@ const SHAPE = { stores: 0, routed: true };
 const COMMAND_LIMIT_MS = 200_000;
 
 /** A command, which is run to its end, or a deed of the world. `up N` deploys the commit N. */
-export type SiteStep = `up ${number}` | 'rollback' | 'restart' | 'down' | 'remove' | Deed;
+export type SiteStep = `up ${number}` | 'rollback' | 'restart' | 'down' | 'remove' | 'destroy the machine' | Deed;
 
 const withdrawing = (kind: 'cancel' | 'expire') => (run: SiteRun) => {
   const transaction = [...run.disk.transactions.keys()].at(-1) ?? 'none';
@@ -66,10 +69,12 @@ export interface SiteScenario {
   readonly steps: readonly SiteStep[];
   /** What happens at a point: each effect is one, and each durable write has one before it and one after it. */
   readonly at?: Readonly<Record<number, 'die-before' | 'die-after' | 'lost' | 'doubled' | 'late' | Deed>>;
+  /** If given, the site is on an agent's machine, and these cut the link to it. */
+  readonly cuts?: readonly NetworkCut[];
 }
 
-function staticPlanFor(ref: string): StaticPlan {
-  const { launch: _, ...built } = planFor(TARGET, ref, SHAPE, 'events-v1');
+function staticPlanFor(ref: string, shape: TargetShape): StaticPlan {
+  const { launch: _, ...built } = planFor(TARGET, ref, shape, 'events-v1');
   const places = { releaseRoot: '/srv/releases', currentLink: '/srv/current' };
   const carry = { source: '/etc/site.json', destination: 'site.json' };
   const site = { artifact: 'dist', ...places, carry, fallback: null, keepAssetsMs: 0 };
@@ -81,6 +86,7 @@ export class SiteRun {
   readonly time = new VirtualTime();
   readonly world: World;
   readonly disk: SiteDisk;
+  readonly network: RavenNetwork;
   engine: EngineApi | null = null;
   life: Life | null = null;
   points = 0;
@@ -88,6 +94,7 @@ export class SiteRun {
   readonly outcomes: string[] = [];
   readonly #scenario: SiteScenario;
   readonly #broken: Broken;
+  readonly #shape: TargetShape;
   readonly #store = fakeStore(
     RECORD_KINDS,
     {
@@ -106,6 +113,9 @@ export class SiteRun {
     this.#broken = broken;
     this.world = new World(this.time, dice(scenario.seed));
     this.disk = new SiteDisk(this.world);
+    this.#shape = scenario.cuts === undefined ? SHAPE : { ...SHAPE, machine: RAVEN };
+    this.network = new RavenNetwork(this.world, scenario.cuts ?? []);
+    this.network.befalls = () => this.life?.die('while the link is cut');
   }
 
   readonly fresh = (prefix: string): string => `${prefix}-${(this.#ids += 1)}`;
@@ -114,6 +124,7 @@ export class SiteRun {
     this.#begin();
     for (const step of this.#scenario.steps) {
       if (step in DEEDS) DEEDS[step as Deed](this);
+      else if (step === 'destroy the machine') this.network.remove(true);
       else this.outcomes.push(await this.#command(step));
     }
     await this.time.run(() => false, this.time.nowMs + 10_000);
@@ -164,14 +175,15 @@ export class SiteRun {
       this.engine = null;
       this.time.after(25, () => this.#begin());
     });
-    const deps = { shapes: { [TARGET]: SHAPE }, clients: new Map(), store: this.#store.open(), ids: this };
+    const deps = { shapes: { [TARGET]: this.#shape }, clients: new Map(), store: this.#store.open(), ids: this };
     const base = fakePorts(this.world, life, deps);
     const ports: EnginePorts = { ...base, release: this.#release(base.release, life), site: this.disk.port(life) };
     const onFault = (fault: unknown): void =>
       this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));
     const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET], onFault };
     this.life = life;
-    this.engine = createEngine(this.#broken.ports?.(ports) ?? ports, options, this.#broken.decide);
+    const fleet = this.#shape.machine === RAVEN ? behindNetwork(this.world, this.network, deps.shapes, ports) : ports;
+    this.engine = createEngine(this.#broken.ports?.(ports) ?? fleet, options, this.#broken.decide);
     void this.engine.start();
   }
 
@@ -180,7 +192,7 @@ export class SiteRun {
     return {
       ...base,
       planAny: ({ ref = '', retained }) =>
-        life.effect('plan', () => ok({ plan: retained?.plan ?? staticPlanFor(ref), fetchMs: 0 })),
+        life.effect('plan', () => ok({ plan: retained?.plan ?? staticPlanFor(ref, this.#shape), fetchMs: 0 })),
       seal: (plan: AnyPlan) =>
         life.effect('seal', () => {
           const like = sealedFor(planFor(TARGET, refOf('good', 0), SHAPE, 'events-v1'));
