@@ -6,17 +6,16 @@ import { type Contestant, type Entry, filesOf } from './contestant.ts';
 
 const STATE = '\n[state]\nschema = "events/1"\n\n[[state.store]]\nid = "events"\nkind = "sqlite"\npath = "events.db"\n';
 const KINDS = {
-  embedded: { port: 8000, service: 'path = "embedded.js"', health: 'kind = "idunn"\npath = "/version"', binding: '' },
+  embedded: { service: 'path = "embedded.js"', health: 'kind = "idunn"\npath = "/version"', binding: '' },
   unmodified: {
-    port: 8010,
     service: 'path = "plain.js"\nrequired_environment = ["PORT", "DATABASE_PATH"]',
     health: 'kind = "http"\npath = "/version"',
     binding: '[environment]\nPORT = { slot = "endpoint-port" }\nDATABASE_PATH = { slot = "state-path:events" }',
   },
 };
 
-async function enter(fleet: Fleet, target: keyof typeof KINDS): Promise<Contestant> {
-  const { port, service, health, binding } = KINDS[target];
+export async function enter(fleet: Fleet, target: keyof typeof KINDS, port: number): Promise<Contestant> {
+  const { service, health, binding } = KINDS[target];
   const root = join(fleet.work, target);
   mkdirSync(root);
   if (target === 'embedded') {
@@ -54,7 +53,7 @@ export const idunnEntries = (fleet: Fleet): readonly Entry[] => [
       '`idunn up` behind its router, with `drain_ms = 1000` and a recipe without steps. The application writes ' +
       'through `@idunn/workload`. The command also fetches the commit and seals the release.',
     missing: false,
-    enter: () => enter(fleet, 'embedded'),
+    enter: () => enter(fleet, 'embedded', 8000),
   },
   {
     name: 'Idunn, unmodified',
@@ -62,6 +61,6 @@ export const idunnEntries = (fleet: Fleet): readonly Entry[] => [
       'The same, with the very program that the rivals run and an HTTP probe. The command also rehearses the ' +
       'release on a copy of the database.',
     missing: false,
-    enter: () => enter(fleet, 'unmodified'),
+    enter: () => enter(fleet, 'unmodified', 8010),
   },
 ];
