@@ -71,7 +71,7 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     return sentAt;
   };
   // Made beforehand: checking them would take a core from the page while it loads.
-  const whole = Array.from({ length: SERVICES / IN_A_MESSAGE }, (_, index) => {
+  let whole = Array.from({ length: SERVICES / IN_A_MESSAGE }, (_, index) => {
     const [from, to] = [index * IN_A_MESSAGE, (index + 1) * IN_A_MESSAGE];
     return textOf({
       ...(from === 0 && { reset: true, fleet }),
@@ -83,6 +83,12 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     reader = answer.writeHead(200, { 'content-type': 'text/event-stream' });
     for (const text of whole) reader.write(text);
   });
+  /** A page that reconnects must get the new fleet too, as it would from a daemon. */
+  const replaceFleet = (fields: Partial<LiveMessage>): void => {
+    targets.length = 0;
+    whole = [textOf({ reset: true, ...fields })];
+    reader?.write(whole.join(''));
+  };
   let read = 0;
   const beat = setInterval(() => {
     send({ targets: targets.slice(read, read + TURN.services) });
@@ -145,11 +151,10 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     const reachesLast = isLinked && (await page.locator('[data-index="0"]').count()) === 0;
     if (size !== null) await page.setViewportSize(size);
 
-    clearInterval(beat);
-    send({ reset: true, ...rareStates(real) });
+    replaceFleet(rareStates(real));
     const rare = await lookAtRare(page, directory);
 
-    send({ reset: true, fleet, targets: models.filter(({ target }) => target === 'observer') });
+    replaceFleet({ fleet, targets: models.filter(({ target }) => target === 'observer') });
     const emptyLeadsOn = (await page.getByRole('link', { name: 'Add your first' }).getAttribute('href')) === '/new';
     const faults = [...violations, ...rare, ...(await axe(page)).violations, ...complaints];
     const longTasksMs = { load, changes: duringChanges, use, planted };
