@@ -88,6 +88,19 @@ test('a state on an agent’s machine is backed up and restored there, as far as
   assert.deepEqual(await leftByRemoval(), [`raven:${dirname(file)}`, `raven:${disk}`]);
 });
 
+test('remove backs up a state on an agent’s machine before it deletes it, and lists what stays there', async (t) => {
+  const { home, root, succeeds, fails, grant } = await ghostlightOnRaven(t);
+  await succeeds('up', 'ghostlight');
+  const remove = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--delete-state'];
+  assert.match(await fails(...remove), /Add --backup or --no-backup/);
+  assert.match(await fails(...remove, '--backup'), /has not granted the power backups/);
+
+  await grant(['ghostlight'], ['backups']);
+  const backups = join(home, 'agent/backups/ghostlight');
+  assert.match(await succeeds(...remove, '--backup'), new RegExp(`raven:${root} .*\\n +raven:${backups} +backups`));
+  assert.equal((await readdir(backups)).length, 1);
+});
+
 test('a state on an agent’s machine is migrated, a failure is undone, and old backups are pruned', {
   skip: needsGroups,
 }, async (t) => {

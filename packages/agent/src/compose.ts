@@ -167,7 +167,8 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       logPage: logPages(logs, timers),
       async realPaths(target, paths) {
         const grants = new Grants(home);
-        const isTold = (path = ''): boolean => grants.hasProgram(path) || holds(directories.releases, path);
+        const isTold = (path = ''): boolean =>
+          grants.hasProgram(path) || grants.hasPath(path) || holds(directories.releases, path);
         return (await upkeep.realPaths(target, paths)).map((real, at) => (isTold(paths[at]) ? real : null));
       },
     },

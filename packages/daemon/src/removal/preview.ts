@@ -33,20 +33,23 @@ export async function previewRemoval(
   const state = kept?.state;
   // With the machine's name, so that nobody takes it for a path of this one.
   const shown = (path: string): string => (machine === context.machine.name ? path : `${machine}:${path}`);
+  const host = hostUnlessRemoved(drivers, machine);
   const existing = async (paths: readonly string[]): Promise<string[]> => {
-    const real = await hostUnlessRemoved(drivers, machine)?.upkeep.realPaths(target, paths);
+    const real = await host?.upkeep.realPaths(target, paths);
     return paths.filter((_, at) => typeof real?.[at] === 'string');
   };
   const stores = state === undefined ? [] : stateEntries(state).map((entry) => join(state.root, entry));
   const boundRoot = binding?.node === machine ? binding.state?.root : undefined;
   const roots = await existing([...new Set([state?.root, boundRoot])].filter((root) => root !== undefined));
+  // An older agent reports every path of a state as missing. Without stores, the command would skip its backup (I10).
+  const isUnknown = host?.link !== undefined && state !== undefined && !roots.includes(state.root);
   // `state.backup_root` is a path only on the machine that the binding names.
   const locationsOn = (node: string) =>
     [undefined, ...(binding?.node === node ? [binding] : [])].map((one) => backupSettings(target, one).location);
   const backups = new Set(locationsOn(context.machine.name).map((one) => backupDirectory(directories, one)));
   const remote = new Set<string>();
   for (const location of machine === context.machine.name || state === undefined ? [] : locationsOn(machine)) {
-    const listed = await hostUnlessRemoved(drivers, machine)?.backups?.list(location);
+    const listed = await host?.backups?.list(location);
     if (listed?.ok && listed.value.backups.length > 0) remote.add(shown(listed.value.directory));
   }
   const own = [
@@ -65,7 +68,7 @@ export async function previewRemoval(
     schema: 'idunn.removal/v1',
     target,
     deleteState,
-    stores: (await existing(stores)).map(shown),
+    stores: (isUnknown ? stores : await existing(stores)).map(shown),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,
