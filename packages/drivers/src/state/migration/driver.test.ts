@@ -203,6 +203,14 @@ test('in the sandbox it writes its state, and neither its release nor to the net
   assert.match(readFileSync(log, 'utf8'), /EROFS\nECONNREFUSED/);
 });
 
+test('a rehearsal refuses a missing state root, and does not create it', SANDBOX, async (t) => {
+  const { bench, port, grant, state } = await fenced(t, ADDS, { sandbox: withSandbox });
+  const root = join(bench.root, 'missing');
+  const plan = { ...grant.plan, state: { ...state, root } };
+  assert.equal(codeOf(await port.rehearse({ ...grant, plan }, signal)), 'state-root-missing');
+  assert.equal(existsSync(root), false);
+});
+
 test('a rehearsal reaches no server by its Unix socket, wherever that lies', SANDBOX, async (t) => {
   // The sandbox covers the temporary directories as a whole.
   const directory = mkdtempSync(join(homedir(), '.idunn socket-'));

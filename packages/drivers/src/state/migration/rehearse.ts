@@ -9,6 +9,7 @@ import { backUpFor } from '../backups/before-migration.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { unpackedIn } from '../backups/verify.ts';
+import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores } from './stores.ts';
 
@@ -32,6 +33,8 @@ export async function rehearseChange(
   const { plan, release, from } = change;
   const { target, launch, health, rehearsal } = plan;
   const state = stateOf(plan);
+  const root = inspectRoot(state.root);
+  if (!root.ok) return root;
   const directory = await deps.directoryOf(target, change.backupRoot);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
