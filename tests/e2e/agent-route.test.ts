@@ -72,6 +72,7 @@ test('a route on an agent loses no request in a handover, a restart of the agent
 });
 
 const server = (version: string, status = 200): string => `import { createServer } from 'node:http';
+console.log('started');
 createServer((request, response) => {
   response.statusCode = request.url === '/health' ? 200 : ${status};
   response.end('${version} ' + process.pid);
@@ -146,6 +147,10 @@ test('a target on an agent has staged rollouts and replicas', async (t) => {
   seen.isOn = false;
   await clients;
   assert.deepEqual(seen.failed, []);
+  assert.match((await fleet.idunn('doctor')).out, /user separation .*run by their agent’s user: web;/);
+  const replicasInLog = async (...words: string[]): Promise<string[] | undefined> =>
+    (await succeeds('logs', 'web', '--json', ...words)).match(/(?<="replica":)\d/g)?.toSorted();
+  assert.deepEqual([await replicasInLog(), await replicasInLog('--replica', '2')], [['1', '2'], ['2']]);
   assert.equal(JSON.parse(await succeeds('verify', 'web', '--json')).verdict, 'ok');
   await succeeds('down', 'web');
   await succeeds('remove', 'web', '--confirm', 'web');

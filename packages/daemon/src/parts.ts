@@ -307,30 +307,34 @@ async function doctorChecks(
     })),
     await readerCheck(machine, fleet.last.fleet, drivers.source),
     forwardedCheck(own),
-    separationCheck(machine, own),
+    separationCheck(machine, fleet.last.fleet),
     ...combinationChecks(fleet.last.fleet, (name) => placesOfMachine({ machines }, name)),
   ];
 }
 
 /** What a hostile program of one target can do to another, or to its own incumbent. */
-function separationCheck({ user }: DaemonHost, { bindings }: Fleet): DoctorCheck {
+function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): DoctorCheck {
   const check = 'user separation';
   const note = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'note', detail, remedy });
   const all = 'leases and seals protect against crashes and bugs, not against a hostile workload';
+  const without = [...bindings.values()]
+    .map(({ binding }) => binding)
+    .filter(({ workload }) => workload.user === undefined && !runtimeHas(workload, 'allocates-users'));
+  const runBy = (who: string, isHere: boolean): string => {
+    const targets = without.filter(({ node }) => (node === name) === isHere).map(({ target }) => target);
+    return targets.length === 0 ? '' : `run by ${who}: ${targets.join(', ')}; `;
+  };
+  const rest = runBy('their agent’s user', false) + all;
   if (user.uid !== 0) {
     return note(
-      `everything runs as ${user.name}: ${all}`,
+      `everything on this machine runs as ${user.name}; ${rest}`,
       'Run the daemon as root; docs/root-mode.md says what that adds.',
     );
   }
-  const workloads = [...bindings].map(([target, { binding }]) => ({ target, ...binding.workload }));
-  const without = workloads
-    .filter(({ user, driver }) => user === undefined && !runtimeHas({ driver }, 'allocates-users'))
-    .map(({ target }) => target);
   if (without.length === 0) {
-    return good(check, `each of ${workloads.length} targets runs as a user of its own; root runs none of them`);
+    return good(check, `each of ${bindings.size} targets runs as a user of its own; root runs none of them`);
   }
-  return note(`run by root: ${without.join(', ')}; ${all}`, 'Name workload.user in the binding: docs/root-mode.md.');
+  return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/root-mode.md.');
 }
 
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });

@@ -10,6 +10,7 @@ import {
 } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { retireSigners } from '../keys/retirement.ts';
+import { whoseLog } from '../logs/whose-log.ts';
 import type { Agents } from './agents.ts';
 import { remoteLogs } from './logs.ts';
 import { asRefused } from './refusals.ts';
@@ -44,7 +45,7 @@ export function createHosts(
           transfersTo(context, stores, remote),
         ),
       },
-      logs: { value: remoteLogs(remote, machine.ids) },
+      logs: { value: remoteLogs(remote, machine.ids, whoseLog(context.store)) },
     });
   return {
     local,
