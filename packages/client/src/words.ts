@@ -143,10 +143,24 @@ type Sighted = DeepReadonly<
   Pick<TargetStatus, 'machine' | 'admitted' | 'transaction' | 'incidents'> & Partial<Pick<TargetStatus, 'static'>>
 >;
 
-export const silenceNote = (machine: string, since: string, nowMs: number): { what: string; more: string } => ({
-  what: `${machine} has been silent for ${silence(since, nowMs)}.`,
-  more: `Nothing was stopped or started. Look at ${machine}’s network and agent.`,
-});
+/** In these phases the old process may have stopped, and the route does not lead to another one yet. */
+const BETWEEN_PROCESSES = /^(?:incumbent-fenced|write-lease-granted|ready-observed|route-published|returning)$/;
+
+/** `phase` is that of the target's transaction, if it has one. */
+export function silenceNote(
+  machine: string,
+  since: string,
+  nowMs: number,
+  phase: string = '',
+): { what: string; more: string } {
+  const effect = BETWEEN_PROCESSES.test(phase)
+    ? 'A switch of processes had begun, so the service may be down.'
+    : 'Nothing was stopped or started.';
+  return {
+    what: `${machine} has been silent for ${silence(since, nowMs)}.`,
+    more: `${effect} Look at ${machine}’s network and agent.`,
+  };
+}
 
 /** A target's incidents without the one that only repeats `silenceNote`. */
 export const besideSilence = ({ machine, incidents }: TargetStatus): TargetStatus['incidents'] =>

@@ -64,9 +64,9 @@ function lastNews({ state, silentSince, heardAt, invitedUntil }: MachineAnswer, 
   ].join(', ');
 }
 
-export function silenceLines({ machine }: TargetStatus, nowMs: number, style: Style): string[] {
+export function silenceLines({ machine, transaction }: TargetStatus, nowMs: number, style: Style): string[] {
   if (machine === undefined || machine.silentSince === null) return [];
-  const { what, more } = silenceNote(machine.name, machine.silentSince, nowMs);
+  const { what, more } = silenceNote(machine.name, machine.silentSince, nowMs, transaction?.phase);
   return [`${style.note(what)} ${more}`];
 }
 

@@ -96,6 +96,13 @@ test('a target on a silent machine names it beside its pid, and tells the silenc
   assert.deepEqual(lines.join().match(/agent-silent|release-revoked/g), ['release-revoked']);
 });
 
+test('a silence in a handover does not claim that nothing was stopped', () => {
+  assert.ok(ghostlight.transaction);
+  const machine = { name: 'raven', state: 'silent', silentSince: AT } as const;
+  const transaction = { ...ghostlight.transaction, phase: 'incumbent-fenced' } as const;
+  assert.match(renderTarget({ ...ghostlight, machine, transaction }, NOW, style)[1] ?? '', /the service may be down/);
+});
+
 test('a target that waits for its next restart says why the last one failed', () => {
   const lastFailure = { code: 'agent-not-granted', reason: 'It is not granted.', remedy: 'Grant it.' };
   const lines = renderTarget({ ...ghostlight, continuity: { streak: 1, nextAttemptAt: AT, lastFailure } }, NOW, style);

@@ -2,8 +2,13 @@ import { silenceNote } from '@idunn/client/words';
 import { useNow } from '../clock.ts';
 
 /** That a service's machine is silent, in the words of `idunn status`. */
-export function Silence(props: { readonly name: string; readonly since: string; readonly className: string }) {
-  const { what, more } = silenceNote(props.name, props.since, useNow());
+export function Silence(props: {
+  readonly name: string;
+  readonly since: string;
+  readonly phase: string | undefined;
+  readonly className: string;
+}) {
+  const { what, more } = silenceNote(props.name, props.since, useNow(), props.phase);
   return (
     <div className={props.className}>
       <p>

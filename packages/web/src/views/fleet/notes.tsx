@@ -77,7 +77,13 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   };
   if (machine?.silentSince) {
     notes.push(
-      <Silence key="machine" name={machine.name} since={machine.silentSince} className="notice remark warn" />,
+      <Silence
+        key="machine"
+        name={machine.name}
+        since={machine.silentSince}
+        phase={transaction?.phase}
+        className="notice remark warn"
+      />,
     );
   }
   const wait = transaction?.waitingOn;

@@ -14,7 +14,14 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
   ];
   return (
     <>
-      {machine?.silentSince && <Silence name={machine.name} since={machine.silentSince} className="notice warn" />}
+      {machine?.silentSince && (
+        <Silence
+          name={machine.name}
+          since={machine.silentSince}
+          phase={status.transaction?.phase}
+          className="notice warn"
+        />
+      )}
       {besideSilence(status).map(({ code, since, detail, remedy }) => (
         <div key={code + detail} className="notice bad">
           <p>
