@@ -15,7 +15,7 @@ const judged = <T>(check: string, outcome: Outcome<T>, detail: (value: T) => str
 /** Runs the `doctor` checks. Changes nothing. */
 export async function examine(home: AgentHome): Promise<readonly AgentCheck[]> {
   const { config, system } = home;
-  const { targets, programs, replaces } = config.read().granted;
+  const { targets, powers, programs, replaces } = config.read().granted;
   const [git, enrolment] = [system.findProgram('git'), await readEnrolment(home)];
   const checks = [
     good('node', `${process.versions.node} on ${system.describe()}`),
@@ -23,6 +23,7 @@ export async function examine(home: AgentHome): Promise<readonly AgentCheck[]> {
     targets.length === 0
       ? bad('targets', `${config.file} grants none`, 'Name them there: targets = ["NAME"]')
       : good('targets', targets.join(', ')),
+    good('powers', powers.join(', ') || 'none'),
     ...Object.entries(programs).map(([name, path]) =>
       existsSync(path)
         ? good('program', path)

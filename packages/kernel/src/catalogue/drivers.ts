@@ -21,7 +21,7 @@ export const driversErrors = entries({
     reason: 'Without a control group, Idunn cannot prove that a further process has ended with the main one.',
     remedy:
       'Run idunn setup, or start the daemon in another control group that is delegated to it (systemd: ' +
-      'Delegate=yes). Then deploy or restart.',
+      'Delegate=yes). Start an agent by its install command. Then deploy or restart.',
   }),
   'activation-start-unknown': systemRetryable({
     reason: 'Idunn cannot tell whether this activation’s program is running.',
@@ -120,7 +120,7 @@ export const driversErrors = entries({
   }),
   'state-root-missing': userRetryable({
     reason: 'The state root is missing; it is never created, because an unmounted disk looks the same.',
-    remedy: 'Mount the disk, or create the directory for the user that runs the target.',
+    remedy: 'On the target’s machine, mount the disk, or create the directory for the user that runs the target.',
   }),
   'store-missing': systemRetryable({
     reason: 'A store that this state had before is missing.',

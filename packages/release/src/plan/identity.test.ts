@@ -31,7 +31,7 @@ function compile(text: string, host: Partial<HostFacts> = {}, ...others: readonl
   const bound = binding(text);
   return compilePlan({
     fleet: { ...fleetOf(bound, ...others.map((other) => binding(other))), sockets },
-    machine: 'local',
+    machine: bound.binding.node,
     binding: bound,
     recipe: asked,
     facts: factsFor(asked),
@@ -61,7 +61,7 @@ test('users and group are in the plan by name and number; without them nothing i
 
 test('I11: a user that is not there, is root, or cannot be looked up is refused', () => {
   for (const [ghost, said] of [
-    [absent, /this machine has no user ghost$/],
+    [absent, /machine \(local\) has no user ghost$/],
     [seen({ uid: 0, gid: 0 }), /ghost is root itself/],
     [unknown('no answer'), /could not be looked up: no answer/],
     [seen({ uid: 902, gid: 801 }), /it is the user that it takes turns with/],
@@ -70,6 +70,12 @@ test('I11: a user that is not there, is root, or cannot be looked up is refused'
     assert.match(messages(refused).join(), said);
     assert.equal(refusalOf(refused).code, 'workload-user-unusable');
   }
+});
+
+test('a refusal about a user names the other machine', () => {
+  const onRaven = `node = "raven"\n${withUsers.replace(/^node = .*/m, '')}`;
+  assert.match(messages(compile(onRaven, { accounts: {} })).join(), /\(raven\) has no user ghost/);
+  assert.match(messages(compile(onRaven, { uid: 1_000 })).join(), /not root on .*\(raven\)/);
 });
 
 test('a root daemon runs no program as root that a tenant’s socket can choose', () => {
@@ -115,6 +121,6 @@ test('a state group is an exact name and number, and belongs to a user', () => {
   const moved = compile(grouped(withUsers), groups(701));
   assert.equal(refusalOf(moved).code, 'state-group-unusable');
   assert.match(messages(moved).join(), /the group data has number 701, not 700/);
-  assert.match(messages(compile(grouped(withUsers))).join(), /this machine has no group data/);
+  assert.match(messages(compile(grouped(withUsers))).join(), /machine \(local\) has no group data/);
   assert.match(messages(compile(grouped(plain), groups(700))).join(), /there is no workload.user/);
 });

@@ -38,7 +38,8 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     );
   }
   if (host.uid !== 0) {
-    return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and Idunn is not root`);
+    const why = `Idunn is not root on the target’s machine (${binding.node})`;
+    return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and ${why}`);
   }
   return [
     ...checkUser(fleet, bound, host, 'user', user),
@@ -59,7 +60,7 @@ function checkUser(
     faultAt(document, ['workload', field], 'workload-user-unusable', `workload.${field}: ${message}`),
   ];
   const own = host.accounts?.[name];
-  if (own?.kind !== 'seen') return fault(unresolved('user', name, own));
+  if (own?.kind !== 'seen') return fault(unresolved(binding, 'user', name, own));
   const { uid } = own.value;
   if (uid === 0) return fault(`${name} is root itself`);
   if (field === 'alternate_user' && binding.workload.user !== undefined) {
@@ -81,21 +82,22 @@ function checkUser(
   return [];
 }
 
-function checkGroup({ document }: BindingDocument, host: HostFacts, name: string): ConfigFault[] {
+function checkGroup({ binding, document }: BindingDocument, host: HostFacts, name: string): ConfigFault[] {
   const found = host.groups?.[name];
-  const message = found?.kind === 'seen' ? notRoot(name, found.value.gid) : unresolved('group', name, found);
+  const message = found?.kind === 'seen' ? notRoot(name, found.value.gid) : unresolved(binding, 'group', name, found);
   if (message === null) return [];
   return [faultAt(document, ['workload', 'group'], 'workload-user-unusable', `workload.group: ${message}`)];
 }
 
 /** Both name and gid must match. A group that was recreated under an old name is a different group. */
-function checkStateGroup({ binding: { state }, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+function checkStateGroup({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const { state } = binding;
   if (state?.group === undefined) return [];
   const { name, gid } = state.group;
   const found = host.groups?.[name];
   const message =
     found?.kind !== 'seen'
-      ? unresolved('group', name, found)
+      ? unresolved(binding, 'group', name, found)
       : found.value.gid === gid
         ? null
         : `the group ${name} has number ${found.value.gid}, not ${gid}`;
@@ -105,9 +107,14 @@ function checkStateGroup({ binding: { state }, document }: BindingDocument, host
 
 const notRoot = (name: string, gid: number): string | null => (gid === 0 ? `${name} is the group of root` : null);
 
-function unresolved(what: 'user' | 'group', name: string, evidence: Evidence<unknown> | undefined): string {
+function unresolved(
+  { node }: Binding,
+  what: 'user' | 'group',
+  name: string,
+  evidence: Evidence<unknown> | undefined,
+): string {
   if (evidence?.kind === 'unknown') return `the ${what} ${name} could not be looked up: ${evidence.because}`;
-  return `this machine has no ${what} ${name}`;
+  return `the target’s machine (${node}) has no ${what} ${name}`;
 }
 
 /** Resolves the ids of an admitted binding's users. Returns `null` if the program runs as the daemon's own user. */

@@ -100,6 +100,7 @@ test('I6: a run that a reboot of its machine interrupts is undone, and is not st
   const report = await runApart({ ...migrating({ fails: 'hanging' }), cuts: [cut] });
   assert.equal(endOf(report), UNDONE);
   assert.match(report.results.at(-1)?.refusal?.reason ?? '', /was interrupted/);
+  assert.equal(report.results.at(-1)?.refusal?.remedy, 'Run idunn up again.');
 });
 
 test('I10: an agent that refuses the repeat of a restore has not said that the old state is whole', async () => {

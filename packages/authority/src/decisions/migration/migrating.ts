@@ -65,7 +65,8 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   const changes = { clock: 'restart', foreignMs: end.tookMs, ...(end.warnings && { warnings: end.warnings }) } as const;
   if (end.outcome === 'succeeded') return persist(h.state, { ...changes, migration: { ...ran, step: 'ran' } });
   const how = end.outcome === 'failed' ? 'failed' : 'was interrupted';
-  const failure = refusal('migration-failed', `The run of ${named(migration)} ${how}: ${end.detail}`);
+  const advice = end.outcome === 'failed' ? {} : { remedy: 'Run idunn up again.' };
+  const failure = refusal('migration-failed', `The run of ${named(migration)} ${how}: ${end.detail}`, advice);
   return persist(h.state, { ...changes, migration: { ...ran, failure } });
 }
 

@@ -130,7 +130,7 @@ export class Migrations implements MigrationPort {
     const output = await this.#deps.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
     // Without a program to run, nothing can be half done.
     const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
-    const detail = isIdle ? 'the service migrates by itself' : `the daemon ended while the migration ran${output}`;
+    const detail = isIdle ? 'the service migrates by itself' : `the daemon or agent that ran it ended${output}`;
     return this.#close(grant, { outcome: isIdle ? 'succeeded' : 'interrupted', tookMs: 0, detail });
   }
 

@@ -72,7 +72,7 @@ export const configurationErrors = entries({
   }),
   'host-program-missing': userRetryable({
     reason: 'A program that the binding admits is not an executable file on this machine.',
-    remedy: 'Install the program, or correct its path in the binding.',
+    remedy: 'Install the program on the target’s machine, or correct its path in the binding.',
   }),
   'port-taken': userRetryable({
     reason: 'Another program is listening on the route’s port.',
@@ -87,8 +87,9 @@ export const configurationErrors = entries({
   'end-not-provable': userRetryable({
     reason: 'Nothing on this machine would prove that every process of the program has ended.',
     remedy:
-      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes); or, if the program never ' +
-      'starts another process, write single_process = true under [workload] of its binding.',
+      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes), and start an agent by its ' +
+      'install command. Or, if the program never starts another process, write single_process = true under ' +
+      '[workload] of its binding.',
   }),
   'host-directory-unreadable': systemRetryable({
     reason: 'A directory of the host that planning must compare could not be read.',

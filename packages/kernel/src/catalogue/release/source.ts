@@ -128,7 +128,8 @@ export const sourceErrors = entries({
   'workload-user-unusable': userRetryable({
     reason: 'The program cannot run as the user or group that the binding names.',
     remedy:
-      'Create the user (idunn setup or useradd --system), give each target its own, run the daemon as root, or leave it out.',
+      'Leave the line out, or give the target a user of its own on its machine (idunn setup or useradd --system). ' +
+      'The daemon or agent there must then run as root.',
   }),
   'state-group-unusable': userRetryable({
     reason: 'The state group of the binding is not, by name and number, a group of this machine.',
