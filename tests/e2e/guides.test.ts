@@ -9,7 +9,9 @@ import { ask, freePort } from '@idunn/router/testing';
 import { pairIn } from '../router/lib/certificates.ts';
 import { needsGroups } from './lib/groups.ts';
 import { followGuide, type Home, readerHomes } from './lib/guide.ts';
+import { NO_PEBBLE } from './lib/pebble.ts';
 import { until } from './lib/until.ts';
+import { followWebServer } from './lib/web-server-guide.ts';
 
 const NGINX = '/usr/sbin/nginx';
 
@@ -28,6 +30,12 @@ test('the guides do what they say', { concurrency: true }, async (t) => {
     ),
   ]);
 });
+
+test(
+  'the guide to a web server on another machine does what it says',
+  { skip: needsGroups || NO_PEBBLE },
+  followWebServer,
+);
 
 async function followMonorepo(reader: Home): Promise<void> {
   // It is committed with the rest, so that the build steps ask no registry either.

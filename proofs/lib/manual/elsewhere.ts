@@ -2,7 +2,7 @@
 export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | { begins: string } }[] = [
   { page: 'docs/your-service.md', by: 'tests/e2e/your-service.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
-  ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx'].map((name) => ({
+  ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
     page: `docs/guides/${name}.md`,
     by: 'tests/e2e/guides.test.ts',
     takes: 'console' as const,

@@ -26,8 +26,10 @@ export interface Differences {
   readonly replace?: Readonly<Record<string, string>>;
   /** What curl reads without changing anything may take a moment to become true. */
   readonly isPatient?: boolean;
-  /** Called after each command. */
-  readonly after?: (words: readonly string[]) => Promise<void>;
+  /** Fills in a placeholder of a command, whose value an earlier command printed. */
+  readonly fill?: (word: string) => string;
+  /** Called after each command, with its output. */
+  readonly after?: (words: readonly string[], said: string) => Promise<void>;
 }
 
 /** Answers what makes a reader's home. All of them have one `~/fleet`, which is ended with the test. */
@@ -80,13 +82,13 @@ export async function followGuide(name: string, reader: Home, differences: Diffe
       const shown = new RegExp(isCurl ? `^${lines.join('\n')}\n$` : lines.join('[^]*'));
       const isPatient = differences.isPatient === true && isCurl && !words.includes('-d');
       const { code, out, said } = await until(
-        () => run(words),
+        () => run(words.map((word) => differences.fill?.(word) ?? word)),
         (ran) => !isPatient || shown.test(ran.out),
       );
       assert.equal(code, block.code, `${words.join(' ')}\n${said}`);
       assert.match(isCurl ? out : said, shown, `${words.join(' ')}\n${said}`);
       if (words[1] === 'init') assert.deepEqual(doubtsIn(said.split('\n')), doubtsIn(output), said);
-      await differences.after?.(words);
+      await differences.after?.(words, said);
     }
   }
 }

@@ -27,7 +27,7 @@ export function blocksOf(page: string): Block[] {
   return fenced.flatMap(([, language = '', name, text = '']): Block[] => {
     if (name !== undefined) return [{ kind: 'file', language, name, text }];
     if (language !== 'console') return [];
-    const commands = [...text.matchAll(/^\$ (.+?)(?: +# exits with (\d))?\n((?:[^$].*\n)*)/gm)];
+    const commands = [...text.matchAll(/^\w*\$ (.+?)(?: +# exits with (\d))?\n((?:(?!\w*\$)[^].*\n)*)/gm)];
     return commands.map(([, command = '', code = '0', output = '']) => ({
       kind: 'command',
       words: [...command.matchAll(/(["'])(.*?)\1|\S+/g)].map(([word, , quoted]) => quoted ?? word),
