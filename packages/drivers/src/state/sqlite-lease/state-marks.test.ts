@@ -133,3 +133,11 @@ test('only a new state makes a missing root', (t) => {
   assert.ok(markState(elsewhere, 'anew').ok);
   assert.deepEqual([statSync(join(work, 'disk')).mode & 0o777, statSync(elsewhere.root).mode & 0o777], [0o711, 0o700]);
 });
+
+test('a stop that is recorded after the state was deleted leaves no marker', (t) => {
+  const { state, look } = marked(t);
+  rmSync(state.root, { recursive: true });
+  mkdirSync(state.root);
+  markState(state, 'stopped');
+  assert.equal(look().id, null);
+});

@@ -127,6 +127,8 @@ export function markState(state: StateContract, marking: Marking): Outcome<strin
     const isRowGone = (): boolean => leaseCarriers(state).some(({ path }) => !statusOf(join(root, path))?.size);
     if (marking === 'anew' && isRowGone()) dropOwnerClaim(root);
     const { sight, stores, run } = survey(state);
+    // A removal may delete the state between the engine's look at it and this call.
+    if (marking === 'stopped' && sight.id === null && sight.owner === null) throw new Error('the state was deleted');
     const isInUse = marking === 'update' ? sight.isInUse : marking === 'running';
     const isCurrent = !sight.isOutdated && isInUse === sight.isInUse;
     const stays = isCurrent || (marking !== 'accept' && marking !== 'anew' && sight.lacks.length > 0);
