@@ -6,7 +6,7 @@ const NAME = String.raw`(?:'|(?:MACHINE|OWN_NODE)\b)`;
 const FIELD = String.raw`\b(?:driver|machine|node)\b`;
 const COMPARISON = new RegExp(
   [
-    String.raw`(?<!typeof [\w.?]*)${FIELD} [!=]== ${NAME}`,
+    String.raw`${FIELD}(?<!typeof [\w.?]*) [!=]== ${NAME}`,
     String.raw`switch \([\w.?]*${FIELD}\)`,
     String.raw`'\]\.includes\([\w.?]*${FIELD}\)`,
   ].join('|'),

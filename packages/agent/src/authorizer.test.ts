@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { linuxSystem } from '@idunn/host';
 import { absent, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { CALLS } from '@idunn/machine/testing';
 import { faultsOf, type HostQuestions, type Plan } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { openHome } from './home.ts';
@@ -252,4 +253,55 @@ test('a rehearsal copies only from a granted place', async (t) => {
   const rehearse = { ...start, method: 'workload.rehearse' };
   assert.equal(await codeOf({ ...rehearse, paths: ['/srv/ghostlight/copy'] }), null);
   assert.equal(await codeOf({ ...rehearse, paths: ['/srv/other'] }), 'agent-not-granted');
+});
+
+/** Every call of the connection, by the power that it needs whatever its arguments are. */
+const CALLS_BY_POWER = {
+  route: 'route.stage,hold,publish,observe,share routeSettings.apply traffic.accessLog,tryProxy',
+  firewall: 'traffic.tryFirewall',
+  acme: 'certificates.order,noteFailure,reload,addresses',
+  static: 'site.install,check,flip,serve',
+  backups: 'backups.take,check,list,remove',
+  offsite: 'backups.read',
+  migrations: 'migration.rehearse,backUp,run',
+  restore: 'restore.verify,replace',
+  secrets: 'secrets.give',
+  contracts: 'contracts.check',
+  keys: 'keys.create,newest,rotate',
+  exec: 'exec.start',
+  uploads: 'transfers.prepare,upload',
+  export: 'transfers.download',
+};
+const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove traffic.checks
+  certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke`;
+/** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
+const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|agent)\./;
+
+const callsIn = (text: string): readonly string[] =>
+  text.split(/\s+/).flatMap((group) => {
+    const [port, ...names] = group.split(/[.,]/);
+    return names.map((name) => `${port}.${name}`);
+  });
+
+test('each call needs exactly its power, unless it is basic or only watches or ends something', async (t) => {
+  const { write, codeOf } = machine(t);
+  const methods = [...CALLS.keys()];
+  const free = [...methods.filter((one) => BASIC.test(one)), ...callsIn(WATCH_OR_END)];
+  assert.deepEqual(new Set([...free, ...Object.values(CALLS_BY_POWER).flatMap(callsIn)]), new Set(methods));
+  const allowedWith = async (...powers: string[]): Promise<ReadonlySet<string>> => {
+    write('targets = ["ghostlight"]', `powers = ${JSON.stringify(powers)}`);
+    const codes = await Promise.all(methods.map((method) => codeOf({ method, target })));
+    return new Set(methods.filter((_, at) => codes[at] === null));
+  };
+  assert.deepEqual(await allowedWith(), new Set(free));
+  for (const [power, calls] of Object.entries(CALLS_BY_POWER)) {
+    assert.deepEqual(await allowedWith(power), new Set([...free, ...callsIn(calls)]), power);
+  }
+});
+
+test('without its power a rollout’s share can be ended, and not set', async (t) => {
+  const { codeOf } = machine(t);
+  const share = (order: object | null) =>
+    codeOf({ method: 'route.share', ...CALLS.get('route.share')?.about('web', order) });
+  assert.deepEqual([await share({ percent: 5 }), await share(null)], ['agent-not-granted', null]);
 });

@@ -21,30 +21,44 @@ const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   static: ['static'],
 };
 
-/** The power that a call needs, by `PORT.METHOD` or, for all calls of a port, by `PORT`. */
-const BY_CALL: Readonly<Record<string, AgentPower | null>> = {
-  contracts: 'contracts',
-  'keys.create': 'keys',
-  'keys.newest': 'keys',
-  'keys.rotate': 'keys',
-  exec: 'exec',
+/** The power that a call needs, by `PORT.METHOD` or, for all other calls of a port, by `PORT`. */
+const BY_CALL: Readonly<Record<string, AgentPower>> = {
+  route: 'route',
+  routeSettings: 'route',
+  traffic: 'route',
   'traffic.tryFirewall': 'firewall',
-  'certificates.order': 'acme',
+  certificates: 'acme',
+  site: 'static',
+  contracts: 'contracts',
+  keys: 'keys',
+  exec: 'exec',
   backups: 'backups',
   'backups.read': 'offsite',
   restore: 'restore',
   migration: 'migrations',
   secrets: 'secrets',
-  // These only end what has begun, so they need no power.
-  'backups.discard': null,
-  'migration.revoke': null,
-  'transfers.upload': 'uploads',
+  transfers: 'uploads',
   'transfers.download': 'export',
+};
+
+/**
+ * The exceptions, by port. They only watch or end what a power began. Without them nobody could take a target down or
+ * remove it after the owner has withdrawn that power.
+ */
+const FREE: Readonly<Record<string, readonly string[]>> = {
+  route: ['read', 'open', 'openOlderThan', 'switchReport', 'tally', 'release', 'shun', 'drain', 'remove'],
+  traffic: ['checks'],
+  certificates: ['names', 'read', 'remove'],
+  site: ['link', 'served', 'isRouted', 'withdraw', 'prune'],
+  keys: ['retire'],
+  backups: ['discard'],
+  migration: ['revoke'],
 };
 
 export const powersOfFeature = (feature: Feature): readonly AgentPower[] => BY_FEATURE[feature] ?? [];
 
 export function powersOfCall(method: string): AgentPower[] {
-  const power = BY_CALL[method in BY_CALL ? method : (method.split('.')[0] ?? '')] ?? null;
-  return power === null ? [] : [power];
+  const [port = '', name = ''] = method.split('.');
+  const power = BY_CALL[method] ?? BY_CALL[port];
+  return power === undefined || FREE[port]?.includes(name) === true ? [] : [power];
 }

@@ -107,7 +107,12 @@ export const route: CallRows<CarriedRoute> = {
     about,
   },
   shun: { args: z.tuple([text, list(name)]), answer: done('shunned'), about, optional: true },
-  share: { args: z.tuple([text, shareOrder.nullable()]), answer: done('shared'), about, optional: true },
+  share: {
+    args: z.tuple([text, shareOrder.nullable()]),
+    answer: done('shared'),
+    about: (_route, order) => ({ onlyEnds: order === null }),
+    optional: true,
+  },
   tally: { args: z.tuple([text]), answer: evidence(tally), about, optional: true },
 };
 

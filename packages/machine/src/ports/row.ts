@@ -21,6 +21,8 @@ export interface CallSubject {
   readonly paths?: readonly string[];
   /** Backup files and directories that the call reads or writes. */
   readonly backups?: readonly (string | undefined)[];
+  /** With these arguments, the call only ends what an earlier one began. */
+  readonly onlyEnds?: boolean;
 }
 
 export interface CallRow<Args extends readonly unknown[] = readonly unknown[], Answer = unknown> {

@@ -1,3 +1,4 @@
+export { CALLS } from '../ports/calls.ts';
 export { agentPortsOf, carry } from './carry.ts';
 export { contractsThrough } from './contracts.ts';
 export { FaultyNetwork, type NetworkFaults } from './network.ts';
