@@ -9,6 +9,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Fleet } from './fleet.ts';
@@ -41,6 +42,11 @@ export function releasedRouter(parent: string): readonly [string, ...string[]] {
   return [process.execPath, '--conditions=source', join(directory, 'packages/drivers/src/router/main.ts')];
 }
 
+function compile(cwd: string, ...packages: readonly string[]): void {
+  const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
+  execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...packages], { cwd });
+}
+
 /** Builds the whole release over this checkout's dependencies, once; answers its directory. */
 export function builtRelease(release: Release = RELEASE): string {
   const built = join(ROOT, '.released', release);
@@ -56,12 +62,7 @@ export function builtRelease(release: Release = RELEASE): string {
     for (const name of readdirSync(join(draft, 'packages'))) {
       symlinkSync(`../../packages/${name}`, join(draft, 'node_modules/@idunn', name));
     }
-    const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-    execFileSync(
-      process.execPath,
-      [compiler, '-b', '--noCheck', 'packages/cli', 'packages/daemon', 'packages/workload'],
-      { cwd: draft },
-    );
+    compile(draft, 'packages/cli', 'packages/daemon', 'packages/workload');
     if (!existsSync(built)) renameSync(draft, built);
     return built;
   } finally {
@@ -87,4 +88,14 @@ export async function vendorReleasedSdk(fleet: Fleet, release: Release = RELEASE
   const filter = (path: string): boolean => !/\.map$|\.d\.ts$|\.tsbuildinfo$|\/testing$/.test(path);
   cpSync(join(builtRelease(release), 'packages/workload/dist'), vendored, { recursive: true, filter });
   await fleet.commit({}, `The SDK of ${release}`);
+}
+
+/** Writes an agent's folder whose one build is the release, not bundled. */
+export function writeReleasedAgent(folder: string, release: Release): void {
+  const built = builtRelease(release);
+  if (!existsSync(join(built, 'packages/agent/dist/main.js'))) compile(built, 'packages/agent');
+  cpSync(join(built, 'packages/agent/folder'), folder, { recursive: true });
+  mkdirSync(join(folder, 'builds'));
+  symlinkSync(built, join(folder, 'builds', release));
+  writeFileSync(join(folder, 'builds/current'), release);
 }

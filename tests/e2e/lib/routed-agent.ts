@@ -54,6 +54,7 @@ export async function makeFleetWithAgent(t: TestContext, within: readonly string
   return {
     fleet,
     home,
+    folder,
     succeeds,
     stop,
     async fails(this: void, ...words: string[]): Promise<string> {
@@ -72,19 +73,26 @@ export async function makeFleetWithAgent(t: TestContext, within: readonly string
       powers: readonly string[],
       places: readonly string[] = [],
     ): Promise<void> {
-      const lists = Object.entries({ targets, powers, places: [fleet.repository, ...places] });
+      const lists = Object.entries({
+        targets,
+        ...(powers.length > 0 && { powers }),
+        places: [fleet.repository, ...places],
+      });
       const lines = lists.map(([key, list]) => `${key} = ${JSON.stringify(list)}\n`).join('');
       await mkdir(folder, { recursive: true });
       const text = `schema = "idunn.agent/v1"\ndirectory = "${home}"\n${lines}[programs]\nnode = "${NODE}"\n`;
       await writeFile(join(folder, 'agent.toml'), text);
     },
     /** Starts the daemon and answers its process id. Call `grant` next, then `start`. */
-    async add(via = async (url: string): Promise<string> => url): Promise<number> {
+    async add(
+      via = async (url: string): Promise<string> => url,
+      writeFolder = (): unknown => succeeds('machine', 'agent', folder),
+    ): Promise<number> {
       const port = Number(new URL(fleet.url).port) + 19;
       await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "127.0.0.1:${port}"\n`);
       const daemon = await fleet.daemon();
       const { url, code } = JSON.parse(await succeeds('machine', 'add', 'raven', '--json'));
-      await succeeds('machine', 'agent', folder);
+      await writeFolder();
       await this.grant([], []);
       await promisify(execFile)('env', [...within, NODE, folder, 'join', await via(url), '--code', code]);
       return daemon;

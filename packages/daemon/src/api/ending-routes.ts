@@ -27,8 +27,9 @@ export async function checkCommand(
   if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
   const free = 'target' in command ? adoptions?.admit(command) : undefined;
   if (free?.ok === false) return free;
-  const noRestore = command.kind === 'restore' ? machines?.whyRefused?.(command.target, 'restore') : null;
-  if (noRestore) return refused(noRestore);
+  const needsMachine = command.kind === 'restore' || command.kind === 'scale';
+  const unable = needsMachine ? machines?.whyRefused?.(command.target, command.kind) : null;
+  if (unable) return refused(unable);
   if (command.kind !== 'down' && command.kind !== 'remove') return known;
   if (command.target === OBSERVER_TARGET) return observerNeeded();
   // The engine answers a repeat, also when nothing is left of the target (I12).

@@ -17,6 +17,8 @@ const host = { backups: { remove: async (_target: string, file: string) => rmSyn
 const drivers = { hosts: { on: () => host } } as unknown as Drivers;
 const fleet = { last: { fleet: { id: 'here', bindings: new Map() } } };
 
+const machines = { entry: () => null };
+
 test('F13: retention deletes only scheduled backups of this fleet that have the name it gave them', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
   t.after(() => rmSync(directory, { recursive: true }));
@@ -33,6 +35,7 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
   const context = {
     fleet,
     store: { get: async () => null, commit: async () => {} },
+    machines,
     machine: { clock: { wallMs: () => 0 } },
   };
   const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers);
@@ -51,7 +54,11 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
 
 test('a cut that opens while a backup looks at its state stops that backup', async (t) => {
   let record = {};
-  const context = { store: { get: async () => ({ value: record }) }, machine: { clock: { wallMs: () => 0 } } };
+  const context = {
+    store: { get: async () => ({ value: record }) },
+    machines,
+    machine: { clock: { wallMs: () => 0 } },
+  };
   const whyStateGone = async () => {
     record = { cut: { whole: false, backup: '/b/1' } };
     return null;
@@ -74,6 +81,7 @@ test('further attempts of a failed migration never displace the backup from befo
   const context = {
     fleet,
     store: { get: async () => ({ value: { cut } }), commit: async () => {} },
+    machines,
     machine: { clock: { wallMs: () => 0 } },
   };
   const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers);

@@ -14,7 +14,7 @@ import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';
+import { asRefused, notAttached, whyMachineRefuses } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupSettings } from './settings.ts';
 
@@ -178,9 +178,8 @@ export class BackupKeeper {
 
   #backupsOn(machine: string, target: string): Outcome<HostBackups> {
     const { backups } = this.#drivers.hosts.on(machine);
-    if (backups !== undefined) return ok(backups);
-    const tooOld = refusal('agent-too-old', `The agent of ${machine} cannot take backups.`);
-    return refused(whyMachineRefuses(this.#context, { target, machine }, 'backup') ?? tooOld);
+    const why = whyMachineRefuses(this.#context, { target, machine }, 'backup');
+    return why === null && backups !== undefined ? ok(backups) : refused(why ?? notAttached(machine));
   }
 
   /** A target that never served here has the state that its next deployment would have. */

@@ -1,34 +1,17 @@
 import { routeCapabilities } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import {
-  createHub,
-  type MachineHub,
-  type RemotePorts,
-  remotePorts,
-  unreadBy,
-  unreadForRoute,
-  type Welcome,
-} from '@idunn/machine';
-import { isStaticPlan, type OtherMachine, type Plan, plannedSecrets } from '@idunn/release';
+import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
+import { featuresOfPlan, type OtherMachine, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
 import { sealSecretFor } from './secrets.ts';
+import { whyTooOld } from './too-old.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
 export { urlOf } from './listener.ts';
 
 const CLOCK_SET_MS = 1_000;
-
-/** An agent without `upkeep.tryDriver` would accept a plan with these, and fail at the build or the start. */
-const wholeHostFields = ({ launch, runners, contracts, transition, replicas = 1 }: Plan): string[] => [
-  ...((transition?.kind ?? 'none') === 'none' && transition?.everyRelease === undefined ? [] : ['migrations']),
-  ...(replicas > 1 ? ['replicas'] : []),
-  ...(launch.manager === undefined ? [] : [`the driver ${launch.manager.driver}`]),
-  ...(launch.compiled === undefined ? [] : ['compiled files']),
-  ...(contracts === undefined ? [] : ['contracts']),
-  ...Object.values(runners).flatMap(({ kind }) => (/^(?:container|dockerfile)$/.test(kind) ? [`${kind} runners`] : [])),
-];
 
 /** The hub with its listener, and the ports of each machine over it. Only a fleet that uses it loads this file. */
 export class RunningHub {
@@ -104,21 +87,25 @@ export class RunningHub {
 
   forPlanning(name: string): Outcome<OtherMachine> {
     const { machines } = this.#context;
-    const { host, release, workload, upkeep } = this.portsOf(name);
+    const { host, release, workload, traffic } = this.portsOf(name);
+    const caller = this.hub.caller(name);
     if (machines.entry(name)?.removed !== null) {
       const remedy = `Name another machine in the binding, or run idunn machine add ${name}.`;
       return refused(refusal('machine-removed', `${name} was removed from the fleet.`, { remedy }));
     }
     return ok({
-      host,
+      // An agent without a router may not know the field `route`, and would refuse all the questions.
+      host: traffic === undefined ? { look: ({ route: _route, ...asked }) => host.look(asked) } : host,
+      whyTooOld: (features) => whyTooOld(name, caller.greeting(), features),
       canGate: () => workload.capabilities?.canGate === true,
       installed: (digest) => release.installed(digest),
       accepts: async (plan) => {
-        const { version = 'unknown', reads = [] } = this.hub.caller(name).greeting() ?? {};
-        const lacking = upkeep.tryDriver === undefined && !isStaticPlan(plan) ? wholeHostFields(plan) : [];
-        const unread = [...unreadBy(reads), ...unreadForRoute(plan, reads), ...lacking].join(', ');
+        const { version = 'unknown', reads = [] } = caller.greeting() ?? {};
+        const unread = unreadBy(reads).join(', ');
         if (unread !== '')
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));
+        const tooOld = whyTooOld(name, caller.greeting(), featuresOfPlan(plan));
+        if (tooOld !== null) return refused(tooOld);
         // The agent checks that it can read every secret.
         const generated = await generateSecrets(this.#context, plan.target, plannedSecrets(plan));
         if (!generated.ok) return generated;

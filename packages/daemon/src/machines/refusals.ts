@@ -2,6 +2,7 @@ import { MachineSilent } from '@idunn/authority';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type Feature, placesOfAgent, refusedCell, type TargetPlace } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
+import { whyTooOld } from './too-old.ts';
 
 export function notAttached(machine: string): Refusal {
   const remedy = `Look at ${machine}’s network and agent. If idunn machine list shows it as removed, add it again.`;
@@ -27,6 +28,7 @@ const COMMANDS = {
   adopt: ['adopt', 'idunn adopt works'],
   backup: ['backup', 'backups and restores work'],
   restore: ['backup', 'restores work'],
+  scale: ['replicas', 'replicas work'],
   exec: ['exec', 'idunn exec works'],
   export: ['export', 'a build can be exported'],
   push: ['export', 'a release can be pushed'],
@@ -43,7 +45,7 @@ export function placesOfMachine({ machines }: Machines, machine: string): readon
   return entry === null ? [] : placesOfAgent(entry.greeting?.platform);
 }
 
-/** Why the table refuses a command on the target's machine; `null` if it does not. */
+/** Why the table, or the age of the agent, refuses a command on the target's machine. `null` if neither does. */
 export function whyMachineRefuses(
   context: Machines,
   { target, machine }: { readonly target: string; readonly machine: string },
@@ -51,9 +53,10 @@ export function whyMachineRefuses(
 ): Refusal | null {
   const [feature, what] = COMMANDS[command];
   const cell = refusedCell(feature, placesOfMachine(context, machine));
-  if (cell === null) return null;
+  if (cell === null) return whyTooOld(machine, context.machines.entry(machine)?.greeting ?? null, [feature]);
   const where = cell.place === 'windows' ? 'Linux' : 'the daemon’s own machine';
-  return refusal('not-on-machine', `${target} is on ${machine}, and ${what} only on ${where}.`, {
+  const code = command === 'scale' ? 'replicas-unsupported' : 'not-on-machine';
+  return refusal(code, `${target} is on ${machine}, and ${what} only on ${where}.`, {
     remedy: cell.wayOut,
   });
 }

@@ -1,5 +1,4 @@
 import { refusalSchema } from '@idunn/authority';
-import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { certificates } from './certificate-calls.ts';
@@ -122,10 +121,6 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   );
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
-
-/** An older agent reads such a plan, but has no router. The calls for routes and sites came in one release. */
-export const unreadForRoute = ({ route, launch }: AnyPlan, reads: readonly string[]): readonly string[] =>
-  (route === null && launch !== undefined) || reads.includes('site.flip') ? [] : ['route.stage', 'site.flip'];
 
 /** Builds `Greeting.reads`: the supported schemas, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {

@@ -79,6 +79,12 @@ function refusedUses(
   });
 }
 
+/** The features that a binding needs from its machine, as far as they show without the recipe. */
+export const featuresOfBinding = ({ binding, document }: BindingDocument): readonly Feature[] => [
+  ...(binding.route === undefined ? [] : (['route'] as const)),
+  ...IN_BINDING.flatMap(([row, use]) => (unsupportedFaults(document, [use]).length > 0 ? [row] : [])),
+];
+
 /** What a binding asks for and its agent cannot do. None of it needs the source (F1). */
 export function checkBindingForAgent(
   { binding, document }: BindingDocument,

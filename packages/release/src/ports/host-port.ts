@@ -1,4 +1,5 @@
-import type { Digest, Outcome } from '@idunn/kernel';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
+import type { Feature } from '../combinations/features.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
@@ -13,6 +14,8 @@ export interface OtherMachine {
   readonly host: HostPort;
   /** As the agent last reported. */
   canGate(): boolean;
+  /** Refuses the features that only a newer agent has. It does not call the agent. */
+  whyTooOld?(features: readonly Feature[]): Refusal | null;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
   /** Whether the agent understands the whole plan, and the machine's owner grants all of it. */
   accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;

@@ -1,11 +1,11 @@
-import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { checkNode } from '../plan/check-host.ts';
-import { checkBindingForAgent } from '../plan/other-machine.ts';
+import { checkBindingForAgent, featuresOfBinding } from '../plan/other-machine.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { Planned } from '../ports/release-port.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -30,6 +30,8 @@ export function placeOfBinding(ports: ReleaseServicePorts, fleet: Fleet, bound: 
     return ok({ machine, fleet, host, installed: (release) => releases.verify(release), other: null });
   if (!found.ok) return found;
   const other = found.value;
+  const tooOld = other.whyTooOld?.(featuresOfBinding(bound));
+  if (tooOld) return refused(tooOld);
   const installed = (release: Digest) => other.installed(release);
   return ok({ machine: node, fleet: { ...fleet, isElsewhere: true }, host: other.host, installed, other });
 }
