@@ -6,14 +6,23 @@ import { addressName, type HostFacts } from './host-facts.ts';
 
 /** Reports addresses where the router could never listen, before anything is fetched or built. */
 export function checkPorts(
-  { binding: { route }, document }: BindingDocument,
+  { binding: { route, node }, document }: BindingDocument,
   { barred = {} }: HostFacts,
+  hasAgent = false,
 ): readonly ConfigFault[] {
   return (['listen', 'redirect'] as const).flatMap((field) => {
     const address = route?.[field];
     const bar = address === undefined ? null : (barred[addressName(address)] ?? null);
-    if (bar === null) return [];
-    return [faultAt(document, ['route', field], bar.kind === 'taken' ? 'port-taken' : 'port-forbidden', bar.because)];
+    if (address === undefined || bar === null) return [];
+    if (bar.kind === 'taken') return faultAt(document, ['route', field], 'port-taken', bar.because);
+    // The message names the way out too, because a refusal with faults of several codes has only a general remedy.
+    const setting = `net.ipv4.ip_unprivileged_port_start=${address.port}`;
+    const until = hasAgent ? `root runs sysctl ${setting} on ${node}` : 'idunn setup allows it';
+    const fault = faultAt(document, ['route', field], 'port-forbidden', `${bar.because} until ${until}`);
+    const remedy =
+      `On ${node}, write ${setting} into /etc/sysctl.d/60-idunn.conf and run sudo sysctl --system. ` +
+      'Or name a port from 1024 on under [route] of the binding.';
+    return hasAgent ? { ...fault, remedy } : fault;
   });
 }
 

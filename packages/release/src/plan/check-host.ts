@@ -41,7 +41,7 @@ export function checkHost(
     ...checkDevices(bound, host),
     ...checkSteward(fleet, bound, host),
     ...checkIdentity(fleet, bound, host),
-    ...checkPorts(bound, host),
+    ...checkPorts(bound, host, whole.isElsewhere === true),
     ...checkAuthority(fleet, bound),
     ...checkRegion(fleet, bound),
   ];

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { faultsOf } from '../configuration/fault.ts';
+import { faultsOf, faultsRefusal } from '../configuration/fault.ts';
 import { binding, change, docsExample, factsFor, fleetOf, hostFacts, recipe, refusalOf } from '../testing/documents.ts';
+import { checkPorts } from './check-holding.ts';
 import { compilePlan } from './compile.ts';
 import type { HostFacts } from './host-facts.ts';
 
@@ -44,4 +45,13 @@ test('a port that the router cannot have is refused when it is planned', () => {
     assert.equal(faultsOf(refusal)[0]?.field, 'route.listen');
   }
   assert.ok(planned({ barred: { [`${host}:${port}`]: null } }, docsExample('recipe')).ok);
+});
+
+test('a forbidden port advises idunn setup only on the daemon’s machine, because an agent has no such command', () => {
+  const { host, port } = binding().binding.route?.listen ?? assert.fail();
+  const facts = hostFacts({ barred: { [`${host}:${port}`]: { kind: 'forbidden', because: 'no' } } });
+  const advice = (hasAgent: boolean) => JSON.stringify(faultsRefusal(checkPorts(binding(), facts, hasAgent)));
+  assert.match(advice(false), /until idunn setup allows it/);
+  assert.doesNotMatch(advice(true), /idunn setup/);
+  assert.match(advice(true), new RegExp(`ip_unprivileged_port_start=${port} into`));
 });

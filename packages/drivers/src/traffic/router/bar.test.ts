@@ -35,6 +35,6 @@ test('a port below 1024 is forbidden to whoever has no right to it', async () =>
   const [said] = (await once(child.stdout, 'data')) as [Buffer];
   assert.deepEqual(JSON.parse(String(said)), {
     kind: 'forbidden',
-    because: 'this user may not listen on port 81 until idunn setup allows it',
+    because: 'this user may not listen on port 81',
   });
 });

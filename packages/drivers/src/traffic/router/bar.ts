@@ -32,8 +32,7 @@ export async function barTo(
   }
   const fault = await tryOn(address);
   if (fault === 'EACCES' && proxies.length === 0) {
-    // Put the remedy in the text, because this code's remedy is not shown when there are faults with other codes too.
-    return { kind: 'forbidden', because: `this user may not listen on port ${port} until idunn setup allows it` };
+    return { kind: 'forbidden', because: `this user may not listen on port ${port}` };
   }
   if (fault !== 'EADDRINUSE') return null;
   const holders = await holdersOf(sockets);
