@@ -1,9 +1,10 @@
 import type { Host, LocalHost } from '@idunn/host';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import {
   type AnyPlan,
   type PackageSource,
+  planDigest,
   type ReleasePort,
   releaseDirectory,
   type SealedRelease,
@@ -65,38 +66,47 @@ export function createHosts(
 }
 
 /** The daemon plans and the agent builds. */
-const releaseOn = (
+function releaseOn(
   own: ReleasePort,
   { store }: PackageSource,
-  { release }: RemotePorts,
+  { release, link }: RemotePorts,
   beforeCollect: () => Promise<void>,
   transfers: Transfers,
-): ReleasePort => ({
-  ...own,
-  async materialize(...asked) {
-    const sent = await transfers.upload(...asked);
-    return sent.ok ? release.materialize(...asked) : sent;
-  },
-  installed: (digest) => release.installed(digest),
-  check: async (digest, added, signal) =>
-    (await release.check?.(digest, added, signal)) ??
-    refused(refusal('agent-too-old', 'The agent of its machine is too old for that.')),
-  async seal(plan, signal, progress) {
-    const sent = await transfers.upload(plan, signal, progress);
-    const sealed = sent.ok ? await release.seal(plan, signal, progress) : sent;
-    if (sealed.ok) await transfers.forget(plan);
-    if (sealed.ok && plan.package !== undefined) {
-      await store.open(plan.package.digest);
-      await store.usedElsewhere(plan.package.digest, sealed.value.release);
-    }
-    return sealed;
-  },
-  async collect(keep, before) {
-    await beforeCollect();
-    await release.collect(keep, async (digest, sealed) => {
-      const isAgreed = (await before?.(digest, sealed)) ?? true;
-      if (isAgreed) await store.goneElsewhere(digest);
-      return isAgreed;
-    });
-  },
-});
+): ReleasePort {
+  /** For each target, the plan whose uploads the agent has. A restarted agent must be prepared again. */
+  const uploaded = new Map<string, Digest>();
+  link.onStanding(() => uploaded.clear());
+  return {
+    ...own,
+    async materialize(plan, signal, progress) {
+      const sent = await transfers.upload(plan, signal, progress);
+      if (!sent.ok) return sent;
+      uploaded.set(plan.target, planDigest(plan));
+      return release.materialize(plan, signal, progress);
+    },
+    installed: (digest) => release.installed(digest),
+    check: async (digest, added, signal) =>
+      (await release.check?.(digest, added, signal)) ??
+      refused(refusal('agent-too-old', 'The agent of its machine is too old for that.')),
+    async seal(plan, signal, progress) {
+      const isUploaded = uploaded.get(plan.target) === planDigest(plan);
+      uploaded.delete(plan.target);
+      const sent = isUploaded ? ok(null) : await transfers.upload(plan, signal, progress);
+      const sealed = sent.ok ? await release.seal(plan, signal, progress) : sent;
+      if (sealed.ok) await transfers.forget(plan);
+      if (sealed.ok && plan.package !== undefined) {
+        await store.open(plan.package.digest);
+        await store.usedElsewhere(plan.package.digest, sealed.value.release);
+      }
+      return sealed;
+    },
+    async collect(keep, before) {
+      await beforeCollect();
+      await release.collect(keep, async (digest, sealed) => {
+        const isAgreed = (await before?.(digest, sealed)) ?? true;
+        if (isAgreed) await store.goneElsewhere(digest);
+        return isAgreed;
+      });
+    },
+  };
+}
