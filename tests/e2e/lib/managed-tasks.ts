@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
+import { placesOfDrivers } from '@idunn/release';
 import { begin } from './begin.ts';
+import { tryCommandCellsOn } from './command-cells.ts';
+import { NO_MINIO, startMinio } from './minio.ts';
 import type { Server } from './server.ts';
 import { until } from './until.ts';
 
@@ -225,5 +228,10 @@ export async function runManagedTasks(t: TestContext, server: Server, place: Man
       await whenWorking();
       await whenOnlyServiceIsLeft();
     }
+  });
+
+  await t.test('each command does what the table of combinations says', { skip: NO_MINIO }, async (inner) => {
+    const minio = await startMinio(inner, { within: ['nsenter', `--net=${server.path('/proc/1/ns/net')}`] });
+    await tryCommandCellsOn(server, minio, 'shop', placesOfDrivers(/driver = "(\w+)"/.exec(place.workload)?.[1]));
   });
 }

@@ -63,7 +63,7 @@ const site = (places: object = {}): Example => ({
 const SITE_ELSEWHERE = site({ release_root: '/srv/web/releases', current_link: '/srv/web/current' });
 const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: undefined };
 
-/** `null`: a command asks for the feature, not a file. The daemon's tests try those rows. */
+/** `null`: a command asks for the feature, not a file. tests/e2e/lib/command-cells.ts tries those rows. */
 export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   route: routed(),
   acme: routed({ names: ['example.org'], tls: { acme: true } }),
