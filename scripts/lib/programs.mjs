@@ -2,6 +2,7 @@
 export const PROGRAMS = [
   'agent/main',
   'attendant/main',
+  'attendant/probe-server',
   'attendant/rehearser',
   'daemon/check-files',
   'daemon/main',
@@ -29,6 +30,7 @@ export const PROGRAMS = [
 export const AGENT_PROGRAMS = [
   'agent/main',
   'attendant/main',
+  'attendant/probe-server',
   'attendant/rehearser',
   'drivers/build/bubblewrap/egress/forwarder',
   'drivers/state/backups/archiver',

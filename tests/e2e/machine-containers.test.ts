@@ -107,6 +107,22 @@ kind = "dockerfile"\nregistries = ["docker.io"]
     );
   });
 
+  await t.test('a probe command runs in the image, in the rehearsal and beside the service', async () => {
+    const probed = (line: string) => ({
+      'deployment/echo.toml': RECIPE.replace('"http"\npath = "/"', () => `"command"\nargv = ['perl', '-e', '${line}']`),
+    });
+    const connects = 'socket(S, 2, 1, 0); connect(S, pack("SnC4x8", 2, 80, 127, 0, 0, 1)) or die';
+    await fleet.commit(probed(`${connects}; open(N, ">>", "/data/notes") or die; print N "probed by $<\\n"`));
+    await said(0, 'up', 'echo');
+    assert.equal(await lastNote(), 'probed by 5');
+    const serving = await until(containers, ({ length }) => length === 1);
+    await fleet.commit(probed('die "not ready\\n"'));
+    await run('[rehearsal]\ntimeout_ms = 5000');
+    const { out, err } = await fleet.idunn('up', 'echo');
+    assert.match(out + err, /rehearsal-failed[^]*not ready/);
+    assert.deepEqual(await containers(), serving);
+  });
+
   await t.test('without the power it can still be taken down and removed', async () => {
     await grant();
     await said(0, 'down', 'echo');

@@ -23,6 +23,7 @@ test('migrations, exec, jobs and companions run in containers', { skip: NO_SERVE
     workload: 'driver = "container"\nuser = "keeper"',
     service: '[[artifact]]\nid = "app"\nkind = "file"\npath = "app.tar"\n[service]\nimage = { artifact = "app" }',
     task: (...args) => `args = ${JSON.stringify(['app', ...args])}`,
+    probe: { argv: ['app'], scratch: '/tmp' },
     confinement: /Seccomp:\s+2/,
     held: async () => (await server.sh('podman ps --all --quiet', { environment })).split('\n').filter(Boolean),
   });

@@ -10,6 +10,7 @@ test('migrations, exec, jobs and companions run under Nomad', { skip: NO_SERVER 
   await startNomad(server);
   await runManagedTasks(t, server, {
     ...PACKAGED,
+    mount: 'storage',
     fleet: NOMAD_TABLE,
     workload: 'driver = "nomad"\nuser = "keeper"',
     // raw_exec confines nothing, so a migration runs in Idunn's sandbox.

@@ -60,7 +60,7 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
       ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
-      ...(probe !== null && 'literal' in probe ? [probe.literal] : []),
+      ...(probe !== null && 'literal' in probe && launch?.program.kind !== 'image' ? [probe.literal] : []),
     ],
     paths: [
       ...(state ? [state.root, ...stores.filter(leaves(state))] : []),

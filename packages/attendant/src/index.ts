@@ -1,2 +1,2 @@
-export { attendantBuild, attendantProgram, rehearserProgram } from './installation.ts';
+export { attendantBuild, attendantProgram, probeServerProgram, rehearserProgram } from './installation.ts';
 export { probeAddress } from './probes/probe.ts';

@@ -13,6 +13,9 @@ export const attendantProgram = (): Argv => program(fromSource ? './main.ts' : '
  */
 export const rehearserProgram = (): Argv => program(fromSource ? './rehearser.ts' : './rehearser.js');
 
+/** The argv of the probe server, without its orders file. It runs a probe command inside a service. */
+export const probeServerProgram = (): Argv => program(fromSource ? './probe-server.ts' : './probe-server.js');
+
 type Argv = readonly [string, ...string[]];
 
 function program(name: string): Argv {

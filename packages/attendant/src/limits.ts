@@ -16,6 +16,8 @@ export const LIMITS = {
   commandEndMs: 2_000,
   /** How long to wait for remaining output after a command exits. */
   outputEndMs: 100,
+  /** The reply of a probe server. JSON may need six bytes for each byte of output. */
+  reply: { bytes: 2_097_152, saidCharacters: 500 },
 
   /** The first probe interval while a program starts. It grows by `growth` up to the program's normal interval. */
   quickMs: { connection: 10, command: 100, growth: 1.2 },

@@ -12,11 +12,23 @@ export const SOURCE = '/opt/src/shop';
 const COMMIT = 'git add . && git -c user.name=Ada -c user.email=ada@example.org commit -q --allow-empty -m Deploy';
 const SECRET = 'only-for-the-program';
 
-/** Each role adds its name to a file in the state. A migration also says how it is confined. */
+/**
+ * Each role adds its name to a file in the state. A migration also says how it is confined.
+ * The probe passes only if it has exactly the rights that the idle service wrote down.
+ */
 export const APP = `#!/usr/bin/perl
 $| = 1;
 my ($role, $inode) = @ARGV;
 sub text { open(my $file, "<", shift) or return ""; local $/; <$file> }
+if ($role eq "idle" || $role eq "probe") {
+  my $status = join "", text("/proc/self/status") =~ /^((?:[UG]id|Groups|Cap\\w+|NoNewPrivs|Seccomp):.*\\n)/mg;
+  my $rights = join " ", $status, text("/proc/self/cgroup"), $ENV{TOKEN},
+    map { readlink "/proc/self/ns/$_" } qw(mnt net pid);
+  if ($role eq "idle") { open(my $file, ">", "$ENV{SCRATCH}/rights") or die "$!\\n"; syswrite($file, $rights); sleep }
+  sleep if -e "$ENV{SCRATCH}/hang";
+  die "unwell with $ENV{TOKEN}\\n" if -e "$ENV{SCRATCH}/unwell";
+  exit($< != 0 && $rights eq text("$ENV{SCRATCH}/rights") ? 0 : 1);
+}
 mkdir $ENV{DATA};
 open(my $roles, ">>", "$ENV{DATA}/roles") or die "no state: $!\\n";
 syswrite($roles, "$role ");
@@ -50,6 +62,10 @@ export interface ManagedPlace {
   readonly service: string;
   /** The recipe's lines that run APP with these arguments. */
   readonly task: (...args: readonly string[]) => string;
+  /** The start of a probe's argv that runs APP, and a scratch path that the service has. */
+  readonly probe: { readonly argv: readonly string[]; readonly scratch: string };
+  /** A path in the artifact by which every program reaches the store, in place of a slot. */
+  readonly mount?: string;
   /** What a migration prints about its confinement. */
   readonly confinement: RegExp;
   /** The names of the units, containers or jobs that the manager holds. */
@@ -58,11 +74,16 @@ export interface ManagedPlace {
 
 export const PACKAGED = {
   service: `[[artifact]]\nid = "app"\nkind = "directory"\npath = "."
-[service]\nartifact = "app"\ninterpreter = "perl"\npath = "app.pl"`,
+[service]\nartifact = "app"\ninterpreter = "perl"\npath = "app.pl"\nscratch = ["tmp"]`,
+  probe: { argv: ['perl', 'app.pl'], scratch: 'tmp' },
   task: (...args: readonly string[]) => `interpreter = "perl"\npath = "app.pl"\nargs = ${JSON.stringify(args)}`,
 };
 
-const recipeOf = ({ service, task }: ManagedPlace, schema: number, more: string): string => `schema = "idunn.recipe/v1"
+const recipeOf = (
+  { service, task, mount }: ManagedPlace,
+  schema: number,
+  more: string,
+): string => `schema = "idunn.recipe/v1"
 target = "shop"
 ${service}
 args = ["web"]
@@ -74,7 +95,7 @@ kind = "http"
 path = "/"
 [state]
 schema = "shop/${schema}"
-store = [{ id = "data", kind = "files", path = "data" }]
+store = [{ id = "data", kind = "files", path = "data"${mount ? `, mount = "${mount}"` : ''} }]
 [[process]]
 id = "worker"
 settle_ms = 200
@@ -90,7 +111,10 @@ ${task('broken')}
 ${more}
 `;
 
-const bindingOf = ({ workload }: ManagedPlace, commit: string): string => `schema = "idunn.binding/v1"
+const bindingOf = (
+  { workload, mount = '{state-path:data}' }: ManagedPlace,
+  commit: string,
+): string => `schema = "idunn.binding/v1"
 target = "shop"
 [source]
 origin = "${SOURCE}"
@@ -109,7 +133,7 @@ transition = "migrate"
 listen = { host = "127.0.0.1", port = 8080 }
 [environment]
 PORT = "{endpoint-port}"
-DATA = "{state-path:data}"
+DATA = "${mount}"
 TOKEN = { secret = "token" }
 `;
 
@@ -144,6 +168,33 @@ export async function runManagedTasks(t: TestContext, server: Server, place: Man
   await writeFile(server.path('/etc/idunn/bindings/shop.toml'), binding);
   await sh('idunn secret set shop token; idunn up shop', SECRET);
   assert.equal(await whenWorking(), 'release web worker ', 'no rehearsal wrote the real state');
+
+  await t.test('a probe command has the rights, secrets and scratch paths of its service', async () => {
+    const { argv, scratch } = place.probe;
+    const recipe = `schema = "idunn.recipe/v1"\ntarget = "idle"\n${place.service}\nargs = ["idle"]
+required_environment = ["SCRATCH", "TOKEN"]
+[health]\nkind = "command"\nargv = ${JSON.stringify([...argv, 'probe'])}\ninterval_ms = 200\n`;
+    const head = binding.split('[state]')[0]?.replace('"shop"', '"idle"').replace('recipe.toml', 'idle.toml');
+    const own = `${head?.replace('keeper', 'games')}[environment]
+SCRATCH = "${scratch}"\nTOKEN = { secret = "token" }\n`;
+    await writeFile(server.path(`${SOURCE}/idle.toml`), recipe);
+    await writeFile(server.path('/etc/idunn/bindings/idle.toml'), own);
+    await sh(`${COMMIT}; idunn secret set idle token; idunn up idle; idunn verify idle`, SECRET);
+    const whenStatus = (pattern: RegExp) =>
+      until(
+        () => sh('idunn status idle --verbose || true'),
+        (text) => pattern.test(text),
+      );
+    const pid = (await sh(`pgrep -f '^/usr/bin/perl .* idle$'`)).trim();
+    await sh(`touch /proc/${pid}/cwd/${scratch}/unwell`);
+    assert.doesNotMatch(await whenStatus(/unwell with/), new RegExp(SECRET));
+    await sh(`touch /proc/${pid}/cwd/${scratch}/hang`);
+    await whenStatus(/did not end within 2000 ms/);
+    await sh(`kill -KILL ${pid}`);
+    await whenStatus(/ended with 0/);
+    await sh('idunn down idle');
+    assert.equal((await server.run(['pgrep', '-f', 'probe-server| probe$'])).out, '');
+  });
 
   await t.test('a companion and jobs have their logs and exit codes', async () => {
     await sh('idunn job run shop nightly; idunn verify shop');

@@ -140,6 +140,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'write',
     because: 'opens the fifo that takes the output',
   },
+  { path: `${drivers}/runtime/process/gate/launcher.ts`, rule: 'environment', because: 'passes on what systemd set' },
   { path: `${drivers}/runtime/process/gate/as-parent.ts`, rule: 'write', because: 'opens the streams of a command' },
   { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'removes its own earlier socket' },
   {

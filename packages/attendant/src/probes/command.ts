@@ -4,7 +4,7 @@ import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
 
-type CommandProbe = Extract<AttendedProbe, { kind: 'command' }>;
+export type CommandProbe = Extract<AttendedProbe, { kind: 'command' }>;
 
 /**
  * Runs a command the way the program itself would be run, in its own process group. The whole group is killed when the

@@ -6,6 +6,7 @@ import {
   realMachine,
 } from '@idunn/workload/attending';
 import { bad, type ProbeResult } from '../model/reading.ts';
+import { askProbeServer } from './ask-server.ts';
 import { probeCommand } from './command.ts';
 import { probeHttp } from './http.ts';
 import { probeTcp } from './tcp.ts';
@@ -24,6 +25,7 @@ export async function lookAt(
   machine: Machine,
 ): Promise<ProbeResult> {
   try {
+    if (probe.kind === 'command' && probe.socket) return await askProbeServer(probe.socket, timeoutMs, machine);
     if (probe.kind === 'command') return await probeCommand(probe, timeoutMs, machine);
     if (endpoint === null) return bad('the program has no endpoint to probe');
     return await (probe.kind === 'http'

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { rehearserProgram } from '@idunn/attendant';
+import { probeServerProgram, rehearserProgram } from '@idunn/attendant';
 import {
   createBubblewrapRunner,
   createContainerRunner,
@@ -40,6 +40,7 @@ export async function openLinuxRuntime(context: RuntimeContext): Promise<LinuxRu
     bubblewrap,
     digests,
     delegated,
+    probeServer: probeServerProgram(),
     rehearsal: {
       directory: join(directories.state, 'rehearsals'),
       ...(uid === 0 ? { copies: join(directories.releases, '.rehearsals') } : {}),

@@ -39,6 +39,12 @@ const volume = z.union([
     .transform(({ source, target, read_only }) => ({ source, target, isReadOnly: read_only === true })),
 ]);
 const port = z.union([text, z.object({ target: text }).transform(({ target }) => target)]);
+/** A command with a value from outside the file cannot be taken over, so its `argv` is empty. */
+const healthTest = z.union([scalar.transform((line) => ['CMD-SHELL', line]), z.array(scalar)]).transform((all) => {
+  const [form, ...rest] = all.map(filled);
+  const argv = form === 'CMD-SHELL' ? ['/bin/sh', '-c', rest.join(' ')] : rest;
+  return { value: [form, ...rest].join(' '), argv: all.some(isOpen) ? [] : argv };
+});
 
 const service = z.object({
   image: text.optional(),
@@ -61,9 +67,7 @@ const service = z.object({
   ports: z.array(port).nullish(),
   expose: z.array(text).nullish(),
   volumes: z.array(volume).nullish(),
-  healthcheck: z
-    .object({ test: z.union([text, z.array(text).transform((all) => all.join(' '))]).optional() })
-    .nullish(),
+  healthcheck: z.object({ test: healthTest.optional(), disable: z.unknown().optional() }).nullish(),
 });
 
 export interface ComposeService extends Omit<z.infer<typeof service>, 'ports' | 'expose'> {

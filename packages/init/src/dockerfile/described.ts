@@ -24,7 +24,7 @@ export interface Described {
   readonly volumes: readonly Stated<string>[];
   /** `ENTRYPOINT` and `CMD` as one line. */
   readonly command: Stated<string> | null;
-  readonly healthcheck: Stated<string> | null;
+  readonly healthcheck: (Stated<string> & { readonly argv: readonly string[] }) | null;
 }
 
 /** The wanted stage, preceded by the stages that it is built on. */
@@ -68,6 +68,9 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   for (const one of stages.flatMap(({ instructions }) => instructions)) take(one);
   const start = [last.get('ENTRYPOINT'), last.get('CMD')].filter((one) => one !== undefined);
   const [first] = start;
+  const check = last.get('HEALTHCHECK');
+  const line = /\bCMD\s+(.+)/is.exec(check?.value ?? '')?.[1];
+  const argv = line === undefined ? [] : (jsonWords(line) ?? ['/bin/sh', '-c', line]);
   const base = stages[0]?.base;
   return {
     base: base?.kind === 'image' ? base.image.repository : null,
@@ -76,7 +79,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     ports,
     volumes,
     command: first === undefined ? null : { ...first, value: start.map(({ value }) => value).join(' ') },
-    healthcheck: last.get('HEALTHCHECK') ?? null,
+    healthcheck: check === undefined ? null : { ...check, argv },
   };
 }
 

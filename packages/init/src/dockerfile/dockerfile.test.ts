@@ -223,9 +223,20 @@ test('a compose file for development gives its port and volumes, but no command 
   }
 });
 
-test('a health check that speaks no HTTP names the port, but no path', () => {
+test('a health check that speaks no HTTP names the port, and becomes the probe command', () => {
   const proposal = proposed({ Dockerfile: 'FROM a\nHEALTHCHECK CMD nc -z localhost:8000' });
-  assert.partialDeepStrictEqual(proposal, { image: { port: 8_000 }, health: { status: [404] } });
+  assert.partialDeepStrictEqual(proposal, { image: { port: 8_000 }, health: { kind: 'command', protocol: 'http' } });
+  const Dockerfile = 'FROM a\nHEALTHCHECK --interval=5s CMD ["pg_isready", "-q"]';
+  const healthOf = (check: string) =>
+    proposed({ Dockerfile, 'compose.yaml': `services:\n  db:\n    build: .\n    healthcheck: ${check}` }, { tcp: true })
+      .health;
+  const command = (...argv: readonly string[]) => ({ kind: 'command', argv, protocol: 'tcp' });
+  assert.deepEqual(healthOf('{}'), command('pg_isready', '-q'));
+  assert.deepEqual(healthOf('{ test: [CMD, redis-cli, ping] }'), command('redis-cli', 'ping'));
+  assert.deepEqual(healthOf('{ test: "ready $$USER" }'), command('/bin/sh', '-c', 'ready $USER'));
+  for (const unusable of ['{ test: "ready $USER" }', '{ test: [NONE] }', '{ disable: true }']) {
+    assert.deepEqual(healthOf(unusable), { kind: 'tcp' });
+  }
 });
 
 test('a directory that the program of an image stores uploads in is kept', () => {

@@ -22,9 +22,10 @@ export interface Reasoned<T> {
   readonly doubts: readonly Doubt[];
 }
 
-function healthcheckOf({ service, composeFile }: Findings, { healthcheck }: Described): Stated<string> | null {
+function healthcheckOf({ service, composeFile }: Findings, { healthcheck }: Described): Described['healthcheck'] {
+  if (service?.healthcheck?.disable === true) return null;
   const test = service?.healthcheck?.test;
-  return test === undefined ? healthcheck : { value: test, where: composeFile ?? '' };
+  return test === undefined ? healthcheck : { ...test, where: composeFile ?? '' };
 }
 
 export function portOf(found: Findings, image: Described): Reasoned<number> {
@@ -61,13 +62,21 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
 }
 
 export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings }: Known): Reasoned<ProposedHealth> {
+  const check = healthcheckOf(found, image);
+  const byCommand =
+    check?.argv[0] === undefined
+      ? null
+      : {
+          value: { kind: 'command', argv: check.argv, protocol: wishes.tcp ? 'tcp' : 'http' } as const,
+          guesses: [{ what: 'it is healthy while its health check passes', because: `${check.where} has one` }],
+          doubts: wishes.tcp ? [] : [{ what: 'it is served as HTTP', remedy: 'Use --tcp if it does not speak HTTP.' }],
+        };
   if (wishes.tcp) {
     const guess = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
-    return { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
+    return byCommand ?? { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
   }
   const host = settings.health?.host ?? guessHost(facts)?.host;
   const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
-  const check = healthcheckOf(found, image);
   const url = SPEAKS_HTTP.test(check?.value ?? '') ? LOCAL_URL.exec(check?.value ?? '') : null;
   const named = guessHealthPath(facts);
   const [path, because] = [
@@ -82,8 +91,11 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
     const guess = { what: `${path} answers while it is healthy`, because: because ?? '' };
     return { value: { ...http, path, ...status }, guesses: [guess], doubts: [] };
   }
+  if (byCommand !== null) return byCommand;
   const isCommand = check !== null && check.value.toUpperCase() !== 'NONE';
-  const why = isCommand ? `Idunn does not run the health check of ${check.where}` : 'no health path was found';
+  const why = isCommand
+    ? `the health check of ${check.where} needs a variable from outside`
+    : 'no health path was found';
   const what = `${why}, so it counts as healthy while / answers, even with a redirect or 404`;
   const remedy = 'Name a better path with --health /PATH, or use --tcp if it does not speak HTTP.';
   return { value: { ...http, path: '/', status: ANY_ANSWER }, guesses: [], doubts: [{ what, remedy }] };

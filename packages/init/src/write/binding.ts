@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
-import type { AnyProposal, Proposal } from '../model.ts';
+import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { RECIPE } from './recipe.ts';
 import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
@@ -35,7 +35,7 @@ export function bindingText(
   const { target, steps, registries = [] } = proposal;
   const service = proposal.kind === 'static' ? null : proposal;
   const { stores = [], variables = [], open = [], capabilities = [] }: Partial<Proposal> = service ?? {};
-  const isStream = service?.health.kind === 'tcp';
+  const isStream = service ? protocolOf(service.health) === 'tcp' : false;
   const { domain: domains = [] } = place;
   const missing = new Set<string>();
   const where = (name: string): string => {

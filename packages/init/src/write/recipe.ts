@@ -1,6 +1,14 @@
 import { posix } from 'node:path';
 import { imageLines } from '../dockerfile/write.ts';
-import type { AnyProposal, BuildStep, Packaged, Proposal, ProposedProcess, ProposedSite } from '../model.ts';
+import {
+  type AnyProposal,
+  type BuildStep,
+  type Packaged,
+  type Proposal,
+  type ProposedProcess,
+  type ProposedSite,
+  protocolOf,
+} from '../model.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
 /** The recipe's path, relative to the program's directory. */
@@ -9,6 +17,7 @@ export const RECIPE = 'deployment/idunn/recipe.toml';
 const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
   idunn: 'It embeds @idunn/workload and signs its own presence; the path answers 2xx while it is healthy.',
   http: 'Probed repeatedly while it runs. Only 200 is healthy; one bad answer does not make it unhealthy.',
+  command: "Run repeatedly in its container, with Docker's default timeout. Exit code 0 is healthy.",
   tcp: 'Probed repeatedly while it runs. One refused connection does not make it unhealthy.',
 };
 
@@ -88,7 +97,7 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
         ? []
         : ['# Writable directories; their files vanish with the process.', `scratch = ${listOf(service.scratch)}`]),
       '# A private port for each start, and one stable route that is moved from build to build.',
-      `protocol = "${health.kind === 'tcp' ? 'tcp' : 'http'}"`,
+      `protocol = "${protocolOf(health)}"`,
       'routed = true',
     ].join('\n'),
     service.becomes === undefined ? null : becomesText(service.becomes, 'service'),
@@ -100,7 +109,8 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
       `# ${HEALTH[health.kind]}`,
       '[health]',
       `kind = ${quoted(health.kind)}`,
-      ...(health.kind === 'tcp' ? [] : [`path = ${quoted(health.path)}`]),
+      ...('path' in health ? [`path = ${quoted(health.path)}`] : []),
+      ...('argv' in health ? [`argv = ${listOf(health.argv)}`, 'timeout_ms = 30000'] : []),
       ...('status' in health ? ['# These answers are healthy, too.', `status = [${health.status.join(', ')}]`] : []),
       ...('host' in health ? [`host = ${quoted(health.host)}`] : []),
     ].join('\n'),

@@ -18,12 +18,8 @@ const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 
  */
 export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
   systemd: {},
-  container: {
-    'command-probe': 'Use a probe of kind "http" or "tcp".',
-  },
-  nomad: {
-    writable: 'Give the program a path by a slot such as {state-path:ID}.',
-  },
+  container: {},
+  nomad: {},
   agent: {
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',

@@ -1,4 +1,5 @@
 import type { BindingDocument } from '../binding/parse.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { LaunchContract, StateContract } from '../model/plan.ts';
@@ -7,12 +8,12 @@ import { wayToState } from './way-to-state.ts';
 
 /** I7: a build is never rehearsed on the live state. Without a sandbox, only slots can redirect it to a copy. */
 export function checkRehearsal(
-  { document }: BindingDocument,
+  { binding, document }: BindingDocument,
   launch: LaunchContract,
   state: StateContract | null,
   { unconfined = null }: HostFacts,
 ): readonly ConfigFault[] {
-  if (state === null || unconfined === null || launch.program.kind === 'image') return [];
+  if (state === null || unconfined === null || runtimeHas(binding.workload, 'confines-tasks')) return [];
   const way = wayToState(launch, state);
   if (way === null) return [];
   const because = unconfined.reason.replace(/\.$/, '');

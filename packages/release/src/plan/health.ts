@@ -61,12 +61,11 @@ function asThroughRoute(asked: string | undefined, { route }: Binding): { readon
   return Object.keys(headers).length === 0 ? {} : { headers };
 }
 
-/**
- * The probe runs a program from the artifacts, or the interpreter that the binding allows for the service itself (I11).
- */
+/** The probe runs a program of the image or the artifacts, or the service's own interpreter (I11). */
 function compileProgram(word: string | { readonly slot: string }, { program }: LaunchContract): LaunchValue {
   if (typeof word !== 'string') return { slot: word.slot };
-  if (word.includes('/') && program.kind !== 'image') {
+  if (program.kind === 'image') return { literal: word };
+  if (word.includes('/')) {
     const { artifact } = program.kind === 'artifact' ? program : program.entry;
     return { slot: `artifact:${artifact}/${word}` };
   }

@@ -57,7 +57,8 @@ test('planning refuses them where no mount namespace can be made', () => {
   const managed = docsExample('binding').replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '');
   const under = (driver: string) => binding(`${managed}\n[workload]\ndriver = "${driver}"\n`);
   assert.equal(faults(under('systemd'), hostFacts({ unconfined })), '');
-  assert.match(faults(under('nomad')), /the driver "nomad" cannot.*use driver = "process"/);
+  assert.equal(faults(under('nomad')), '');
+  assert.match(faults(under('nomad'), hostFacts({ unconfined })), /needs bubblewrap/);
 });
 
 test('planning asks for bubblewrap also where the target keeps no state', () => {

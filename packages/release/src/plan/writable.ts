@@ -1,6 +1,4 @@
 import type { BindingDocument } from '../binding/parse.ts';
-import { cellFaults, refusedCell } from '../combinations/cells.ts';
-import { placesOfDrivers } from '../combinations/places.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
@@ -31,20 +29,6 @@ export function checkWritableHere(
   if (first === undefined || recipe.service?.image !== undefined) return [];
   const { driver } = bound.binding.workload;
   const name = fieldName(first.at);
-  const cell = refusedCell('writable', placesOfDrivers(driver));
-  if (cell !== null) {
-    const message =
-      `${name}: the driver "${driver}" cannot make a path of the artifact writable; use driver = "process", ` +
-      'or give the program a path by a slot such as {state-path:ID}';
-    return cellFaults(
-      cell,
-      document,
-      first.at,
-      'feature-not-yet-supported',
-      message,
-      bound.document.place(['workload']),
-    );
-  }
   if (unconfined === null || runtimeHas({ driver }, 'mounts')) return [];
   const message = `${name} needs bubblewrap. ${unconfined.reason} ${unconfined.remedy}`;
   return [faultAt(document, first.at, 'writable-paths-unavailable', message.replace(/\.$/, ''))];

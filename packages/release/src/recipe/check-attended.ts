@@ -14,8 +14,10 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
     ...(service === undefined
       ? []
       : [...checkEndpoint(document, health, service), ...checkRoute(document, health, service)]),
-    ...(service === undefined || health.kind !== 'command' ? [] : checkCommand(document, health, service)),
-    ...checkCommandBesideState(document, health),
+    // The probe command of an image runs inside its container, and ends with it.
+    ...(service === undefined || service.image !== undefined || health.kind !== 'command'
+      ? []
+      : [...checkCommand(document, health, service), ...checkCommandBesideState(document)]),
   ];
 }
 
@@ -57,6 +59,8 @@ function checkRoute(
   if (!service.routed || !takesRequests || health.route_path !== undefined) return [];
   // A gRPC server has no page. Any response from it shows that the route works.
   if (service.protocol === 'h2c' && health.kind !== 'http') return [];
+  // The same holds for an image whose HEALTHCHECK names no page.
+  if (service.image !== undefined && health.kind === 'command') return [];
   const serves =
     health.kind === 'http' && health.method !== 'POST' && health.status.some((status) => status >= 200 && status < 300);
   if (serves) return [];
@@ -87,8 +91,8 @@ function checkCommand(
  * I1: the fence is the exit of the program's process tree. A probe command runs outside that tree and could keep
  * writing.
  */
-function checkCommandBesideState(document: Document, { kind }: AttendedHealth): readonly ConfigFault[] {
-  if (kind !== 'command' || !Object.hasOwn(document.value, 'state')) return [];
+function checkCommandBesideState(document: Document): readonly ConfigFault[] {
+  if (!Object.hasOwn(document.value, 'state')) return [];
   const message = 'command probes of a program with state: not yet supported';
   return [faultAt(document, ['health', 'kind'], 'feature-not-yet-supported', message, document.place(['state']))];
 }

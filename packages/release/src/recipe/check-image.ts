@@ -1,4 +1,3 @@
-import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
@@ -13,7 +12,7 @@ const TAKEN = [
 
 /** A service is either a packaged program or an image, and may have only the fields of its kind. */
 export function checkImage(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
-  const { service, artifact, state, health } = recipe;
+  const { service, artifact, state } = recipe;
   if (service === undefined) return [];
   const faults: ConfigFault[] = [];
   const not = (path: Path, why: string, code: ConfigFault['code'] = 'invalid-value'): void =>
@@ -55,7 +54,5 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
     const index = recipe[list]?.findIndex((one) => one.id === id) ?? -1;
     if (index !== -1) not([list, index, 'id'], `: the build of the Dockerfile has the id "${id}"`, 'duplicate-name');
   }
-  const cell = health?.kind === 'command' ? refusedCell('command-probe', ['container']) : null;
-  const message = 'health.kind: a command would run outside the image; use "http" or "tcp"';
-  return [...faults, ...cellFaults(cell, document, ['health', 'kind'], 'invalid-value', message)];
+  return faults;
 }

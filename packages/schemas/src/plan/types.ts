@@ -82,9 +82,7 @@ export type AttendedHealth = Omit<Attended, 'probe'> & { readonly probe: Probe }
 type Word = Planned<typeof launchValue>;
 export type Probe =
   | Exclude<Attended['probe'], { kind: 'command' }>
-  /**
-   * The command must exit with code 0. Its program is a file of an artifact, or the launch contract's own interpreter.
-   */
+  /** The command must exit with code 0. Its program is in the image or an artifact, or is the service's interpreter. */
   | { readonly kind: 'command'; readonly argv: readonly [Word, ...Word[]] };
 
 export type StateContract = Planned<typeof state>;

@@ -32,6 +32,8 @@ export type AttendedProbe =
       /** Further variables, each with the name of the secret that is its value. */
       readonly secretVariables?: Readonly<Record<string, string>>;
       readonly cwd: string;
+      /** Where the probe server inside the service listens. That server runs the command, and `argv` is empty. */
+      readonly socket?: string;
     };
 
 export function readAttended(shape: FieldReader, expected: FieldReader): AttendedContract {
@@ -72,6 +74,7 @@ function readProbe(probe: FieldReader): AttendedProbe {
         environment: readTexts(probe.raw('environment'), 'environment'),
         ...(secrets === undefined ? {} : { secretVariables: readTexts(secrets, 'secretVariables') }),
         cwd: probe.text('cwd'),
+        ...(probe.raw('socket') === undefined ? {} : { socket: probe.text('socket') }),
       };
     }
     default:

@@ -24,6 +24,8 @@ export interface ActivationFiles {
   readonly secrets: string;
   /** A private copy of the secrets, for redacting logs and for the attendant. */
   readonly keptSecrets: string;
+  /** The probe command, if it runs inside the service. */
+  readonly probe: string;
   /** The program creates this socket. */
   readonly socket: string;
   /** A program that serves on a Unix socket creates this one. */
@@ -61,6 +63,7 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
     keys: { program: keysIn(directory), attendant: keysIn(own) },
     secrets: `${directory}/secrets`,
     keptSecrets: `${own}/secrets`,
+    probe: `${own}/probe.json`,
     socket: `${directory}/channel.sock`,
     endpoint: endpointSocketIn(directory),
   };

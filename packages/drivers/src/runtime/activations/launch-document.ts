@@ -68,7 +68,9 @@ function attended({ health, launch }: MintRequest, probe: ProbeWords | null): Js
   const { intervalMs, timeoutMs, successes, failures } = health;
   const bound = launch.secrets.flatMap(({ name, variables = [] }) => variables.map((variable) => [variable, name]));
   const named = probe.kind === 'command' && bound.length > 0 ? { secretVariables: Object.fromEntries(bound) } : {};
-  return { attended: { probe: { ...probe, ...named }, intervalMs, timeoutMs, successes, failures } };
+  // An older attendant ignores `socket`, and must not run the command outside the service.
+  const withheld = 'socket' in probe ? { argv: [] } : {};
+  return { attended: { probe: { ...probe, ...named, ...withheld }, intervalMs, timeoutMs, successes, failures } };
 }
 
 /** The activation record, signed, so that a later daemon can answer a repeated mint from it. */

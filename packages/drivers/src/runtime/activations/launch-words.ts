@@ -117,7 +117,7 @@ function becomingWords(program: LaunchProgram, context: LaunchInput): BecomingWo
 const interpreterFile = (program: HostInterpreter | SealedInterpreter, artifactFile: LaunchInput['artifactFile']) =>
   program.origin === 'host' ? program.path : artifactFile(program.artifact, '');
 
-function fillWords(values: readonly LaunchValue[], context: LaunchInput): Outcome<readonly string[]> {
+export function fillWords(values: readonly LaunchValue[], context: LaunchInput): Outcome<readonly string[]> {
   const words: string[] = [];
   for (const value of values) {
     const word = fillWord(value, context);
@@ -128,7 +128,7 @@ function fillWords(values: readonly LaunchValue[], context: LaunchInput): Outcom
 }
 
 /** Fills the slots in one argument or variable. */
-export function fillWord(value: LaunchValue, context: LaunchInput): Outcome<string> {
+function fillWord(value: LaunchValue, context: LaunchInput): Outcome<string> {
   if ('literal' in value) return ok(value.literal);
   if ('parts' in value) {
     const parts = fillWords(value.parts, context);

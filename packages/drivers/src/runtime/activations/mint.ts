@@ -162,7 +162,9 @@ export class Mint {
       authorityKey,
     };
     const envelope = (payload: unknown): string => `${canonicalJson(signEnvelope(payload, [authorityKey]))}\n`;
-    const attended = said.request.health.kind === 'attended';
+    const { health } = said.request;
+    const attended = health.kind === 'attended';
+    const inside = attended && said.probe && 'socket' in said.probe && { ...said.probe, timeoutMs: health.timeoutMs };
     const seeds = attended ? files.keys.attendant : files.keys.program;
     await takeBack(files.directory);
     await placeSecrets(files, keys.secrets);
@@ -172,6 +174,7 @@ export class Mint {
       placePrivate(seeds.signer, `${keys.signerSeed}\n`),
       placePrivate(files.activation, envelope(activationStatement(minted))),
       this.#supervisor.prepare?.(said.activation.activation),
+      ...(inside ? [placePrivate(files.probe, JSON.stringify(inside))] : []),
       ...(attended ? [] : [placePrivate(files.document, document)]),
     ]);
     if (runs !== null) await giveTo(files.directory, runs);

@@ -1,8 +1,8 @@
 import type { MintRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Probe } from '@idunn/release';
+import type { LaunchContract, Probe } from '@idunn/release';
 import { type RunsAs, userWords } from '../../system/user/words.ts';
-import { fillWord, type LaunchInput, launchWords } from './launch-words.ts';
+import { fillWords, type LaunchInput, launchWords } from './launch-words.ts';
 
 /** A probe for one activation: a command in the program's own environment and directory, every slot filled. */
 export type ProbeWords =
@@ -12,12 +12,24 @@ export type ProbeWords =
       readonly argv: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
       readonly cwd: string;
+      /** Set if the probe server inside the service runs the command. The server listens here. */
+      readonly socket?: string;
     };
 
-/**
- * The probe that the attendant runs; `null` for a program that uses the SDK. A probe command gets no `IDUNN_`
- * variables, because they mark a process as part of the program.
- */
+/** Below these limits the probe server, a Node program, could starve the service. */
+const ROOM = { memoryBytes: 201_326_592, processes: 32, openFiles: 64 } as const;
+
+/** A manager's confinement must also hold for the probe command. The command of an image can run nowhere else. */
+const runsInside = ({ manager, program, limits }: LaunchContract): boolean =>
+  program.kind === 'image' ||
+  (manager !== undefined &&
+    Object.entries(ROOM).every(([name, least]) => (limits[name as keyof typeof ROOM] ?? least) >= least));
+
+/** A probe command gets no `IDUNN_` variables, because they mark a process as part of the program. */
+export const probeEnvironment = (ofProgram: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(Object.entries(ofProgram).filter(([name]) => !name.startsWith('IDUNN_')));
+
+/** The probe of an attended program; `null` for a program that uses the SDK. */
 export function probeWords(
   health: MintRequest['health'],
   context: LaunchInput & { readonly runs: RunsAs | null },
@@ -27,13 +39,10 @@ export function probeWords(
   if (probe.kind !== 'command') return ok(probe);
   const words = launchWords(context);
   if (!words.ok) return words;
-  const argv: string[] = [...userWords(context.runs)];
-  for (const value of probe.argv) {
-    const word = fillWord(value, context);
-    if (!word.ok) return word;
-    argv.push(word.value);
-  }
-  const own = Object.entries(words.value.environment).filter(([name]) => !name.startsWith('IDUNN_'));
-  const environment = Object.fromEntries(own);
-  return ok({ kind: 'command', argv, environment, cwd: words.value.cwd });
+  const argv = fillWords(probe.argv, context);
+  if (!argv.ok) return argv;
+  const how = runsInside(context.launch)
+    ? { argv: argv.value, socket: `${context.activationDirectory}/probe.sock` }
+    : { argv: [...userWords(context.runs), ...argv.value] };
+  return ok({ kind: 'command', ...how, environment: probeEnvironment(words.value.environment), cwd: words.value.cwd });
 }

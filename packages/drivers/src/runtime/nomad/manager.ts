@@ -62,7 +62,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
   }
 
   async start(start: ManagedStart<NomadContract>): Promise<Outcome<ManagedProcess>> {
-    const { name, request, words, runs, attached } = start;
+    const { name, request, words, runs, attached, enter = [] } = start;
     const settings = this.#options.settings();
     const { limits } = request.launch;
     const node = await usableNode(settings);
@@ -84,7 +84,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
       limits,
     });
     if (!job.ok) return job;
-    const [program = words.argv[0], ...args] = [...prlimit.value, ...userWords(runs), ...words.argv];
+    const [program = words.argv[0], ...args] = [...enter, ...prlimit.value, ...userWords(runs), ...words.argv];
     const orders: StarterOrders = {
       argv: [program, ...args],
       environment: words.environment,

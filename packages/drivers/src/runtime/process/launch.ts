@@ -1,27 +1,29 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { isatty } from 'node:tty';
+import type { Exit } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
 import type { LaunchWords } from '../activations/launch-words.ts';
-import type { StandardStream } from '../supervisor/joining.ts';
+import type { Pipes, StandardStream } from '../supervisor/joining.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
-import type { ProcessFiles } from './process-files.ts';
 import { notStartable } from './program-file.ts';
 import type { Namespace } from './writable/namespace.ts';
 
 export interface Birth {
   readonly words: LaunchWords;
-  readonly files: ProcessFiles;
   readonly stdio: readonly [StandardStream | 'ignore', StandardStream, StandardStream];
   /** The control groups in which the program starts. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
   readonly wrapper: readonly string[];
   /** A mount namespace to enter first. The caller closes it. */
   readonly namespace?: Namespace | null;
-  /** The fifo's write end in the child. */
-  readonly aliveAt: typeof ALIVE_DESCRIPTOR | typeof ALIVE_PAST_LAUNCHER;
+  /** The argv prefix of a sandbox. The program leads a session of its own inside it. */
+  readonly sandbox?: readonly string[];
+  /** The fifo that signals the program's death, and its descriptor in the child. A task has none. */
+  readonly alive?: { readonly fifo: string; readonly at: typeof ALIVE_DESCRIPTOR | typeof ALIVE_PAST_LAUNCHER };
 }
 
 /** From util-linux. It execs the next program without forking, unless it leads a process group. */
@@ -40,24 +42,22 @@ export const ALIVE_PAST_LAUNCHER = 20;
  * does not wait for the program.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
+  const { sandbox = [], alive } = birth;
   const [input] = birth.stdio;
   // Node cannot give a new session its terminal.
-  const session = typeof input === 'number' && isatty(input) ? [SETSID, '--ctty'] : [];
-  const entering = birth.namespace?.words(birth.aliveAt + 1) ?? [];
-  const [program, ...args] = [...session, ...entering, ...birth.wrapper, ...birth.words.argv];
-  const ends = openBothEnds(birth.files.alive);
+  const hasTerminal = typeof input === 'number' && isatty(input);
+  const session = hasTerminal ? [SETSID, '--ctty'] : sandbox.length > 0 ? [SETSID] : [];
+  const ends = alive && openBothEnds(alive.fifo);
+  const stdio = [...birth.stdio, ...(ends ? [...unopened(alive.at - ALIVE_DESCRIPTOR), ends.write] : [])];
+  const entering = birth.namespace?.words(stdio.length) ?? [];
+  const [program, ...args] = [...sandbox, ...session, ...entering, ...birth.wrapper, ...birth.words.argv];
   try {
     const child = bornInside(birth.groups, () =>
       spawn(program as string, args, {
         cwd: birth.words.cwd,
         env: { ...birth.words.environment },
-        detached: session.length === 0,
-        stdio: [
-          ...birth.stdio,
-          ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR),
-          ends.write,
-          ...(birth.namespace?.descriptors ?? []),
-        ],
+        detached: sandbox.length > 0 || !hasTerminal,
+        stdio: [...stdio, ...(birth.namespace?.descriptors ?? [])],
       }),
     );
     child.unref();
@@ -68,8 +68,20 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
     if (!isErrno(error, 'ENOENT', 'EACCES', 'E2BIG', 'ENOMEM', 'EAGAIN')) throw error;
     return notStartable(birth.words.argv[0], messageOf(error));
   } finally {
-    closeEnds(ends);
+    if (ends) closeEnds(ends);
   }
+}
+
+export interface Child {
+  readonly pipes: Pipes;
+  readonly exit: Promise<Exit>;
+}
+
+/** Call it right after the spawn, because Node discards the unread output of a child that exits. */
+export function follow(child: ChildProcess): Child {
+  const held = (output: Readable | null): Readable | null => output && pipeline(output, new PassThrough(), () => {});
+  const exit = new Promise<Exit>((resolve) => void child.once('exit', (code, signal) => resolve({ code, signal })));
+  return { exit, pipes: { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) } };
 }
 
 /** Numbers above the standard three that stay closed in the child. */

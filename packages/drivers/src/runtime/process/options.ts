@@ -22,6 +22,8 @@ export interface ProcessDriverOptions extends WorkloadDriverOptions {
   };
   /** Needed for plans that name a process manager. */
   readonly managers?: Managers;
+  /** Needed for command probes under a manager. The path of the launcher's orders is appended. */
+  readonly probeServer?: readonly [string, ...string[]];
   /** What makes the state read-only for `idunn exec`; by default `bwrap` in one of the usual places. */
   readonly bubblewrap?: Bubblewrap;
   /** Reads who holds the lease. Without it, programs with their own users never get access to their state. */

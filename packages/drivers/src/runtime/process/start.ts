@@ -40,14 +40,8 @@ export interface ProcessContext {
   readonly digests: FileDigests;
 }
 
-export interface StartContext {
-  readonly options: ProcessDriverOptions;
-  readonly machine: ProcessHost;
+export interface StartContext extends ProcessContext {
   readonly files: ProcessFiles;
-  /** Omitted for a process that is never verified. */
-  readonly digests?: FileDigests;
-  /** Wraps the program's command in another program. */
-  readonly dress?: (words: LaunchWords) => Promise<LaunchWords>;
   /** Called when the daemon's child exits. It is only a hint; the caller checks the process identity. */
   readonly onExit: (code: number | null, signal: string | null) => void;
 }
@@ -90,8 +84,7 @@ async function startFirst(
   if (!running.ok) return running;
   const { words, marks } = running.value;
   const runs = await runsAs(request, files);
-  // A rehearsal has the writable paths in its sandbox.
-  const opened = context.dress === undefined ? await namespaceFor(request, runs, options) : ok(null);
+  const opened = await namespaceFor(request, runs, options);
   if (!opened.ok) return opened;
   using namespace = opened.value;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
@@ -108,15 +101,11 @@ async function startFirst(
   if (!(await takeTicket(files, ticket))) return spent(activation);
   using output = await openOutput(files, request.log, options);
   const birth: Birth = {
-    files,
     stdio: output.stdio,
     groups,
     namespace,
-    ...(launcher === null
-      ? context.dress === undefined
-        ? { words, wrapper: [...wrapper, ...become], aliveAt: ALIVE_DESCRIPTOR }
-        : { words: await context.dress(words), wrapper, aliveAt: ALIVE_DESCRIPTOR }
-      : { words: launcher.words, wrapper: become, aliveAt: ALIVE_PAST_LAUNCHER }),
+    alive: { fifo: files.alive, at: launcher === null ? ALIVE_DESCRIPTOR : ALIVE_PAST_LAUNCHER },
+    ...(launcher === null ? { words, wrapper: [...wrapper, ...become] } : { words: launcher.words, wrapper: become }),
   };
   const child = await giveBirth(birth);
   if (!child.ok) {

@@ -79,6 +79,8 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
   /** The mounts that show the launch's scratch paths and stores in its artifact; absent where it has none. */
   readonly binds?: readonly Bind[];
+  /** Replaces `binds` unless the manager `isolates`: an argv prefix that enters a mount namespace with them. */
+  readonly enter?: readonly string[];
   /** Of an operator's command: its streams take the place of the fifo `output`. */
   readonly attached?: Attached;
   /** Of a migration or a rehearsal. */

@@ -1,18 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Exit } from '@idunn/authority';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { bornInside } from '../../../system/linux/control-group.ts';
-import type { LimitPlan } from '../../../system/linux/limits.ts';
 import { processIds, readStat } from '../../../system/linux/proc.ts';
 import { whyUnable } from '../../../system/sandbox/unable.ts';
-import { type RunsAs, userWords } from '../../../system/user/words.ts';
-import type { LaunchWords } from '../../activations/launch-words.ts';
-import type { Pipes } from '../../supervisor/joining.ts';
-import { held } from '../join/start-joined.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
 import { SETSID } from '../launch.ts';
-import type { OpenedStreams } from './streams.ts';
 
 /** How long the trial of a sandbox may take, in milliseconds. */
 const TRIAL_MS = 10_000;
@@ -53,36 +45,8 @@ const unenforceable = ({ reason, remedy }: Pick<Refusal, 'reason' | 'remedy'>): 
     }),
   );
 
-/** A command that runs. */
-export interface SpawnedCommand {
-  /** The process that was spawned. */
-  readonly pid: number;
-  readonly pipes: Pipes;
-  readonly exit: Promise<Exit | null>;
-  /** The command's own process, which leads its group; `null` while it is not there. */
-  leader(): number | null;
-}
-
-export async function spawnReadOnly(
-  { argv, cwd, environment }: LaunchWords,
-  around: { readonly sandbox: readonly string[]; readonly limits: LimitPlan; readonly runs: RunsAs | null },
-  { stdio, hasTerminal }: OpenedStreams,
-): Promise<Outcome<SpawnedCommand>> {
-  const { sandbox, limits, runs } = around;
-  const session = hasTerminal ? [SETSID, '--ctty'] : [SETSID];
-  const [program = '', ...args] = [...sandbox, ...session, ...limits.wrapper, ...userWords(runs), ...argv];
-  const child = bornInside(limits.groups, () =>
-    spawn(program, args, { cwd, env: { ...environment }, detached: true, stdio: [...stdio] }),
-  );
-  const { pid } = child;
-  if (pid === undefined) return refused(refusal('exec-not-started', `${messageOf((await once(child, 'error'))[0])}.`));
-  const exit: SpawnedCommand['exit'] = new Promise((resolve) => {
-    child.on('error', () => {}).once('exit', (code, signal) => resolve({ code, signal }));
-  });
-  const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
-  // Bubblewrap's child is the namespace's init, whose child is the command.
-  return ok({ pid, pipes, exit, leader: () => firstChild(firstChild(pid)) });
-}
+/** Bubblewrap's child is the namespace's init, whose child is the command. */
+export const commandIn = (sandbox: number): number | null => firstChild(firstChild(sandbox));
 
 function firstChild(parent: number | null): number | null {
   const children = processIds().flatMap((pid) => {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Exit } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '../../../system/files.ts';
 import { legacyGroups } from '../../../system/linux/limits.ts';
@@ -8,20 +9,21 @@ import { prepareStart } from '../../activations/driver.ts';
 import { logPathIn } from '../../activations/log-names.ts';
 import { withDynamicUsers } from '../../activations/users.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
-import type { Joining, JoinStart } from '../../supervisor/joining.ts';
+import type { Joining, JoinStart, Pipes } from '../../supervisor/joining.ts';
 import type { SeparateUsers, StartRequest } from '../../supervisor/port.ts';
 import { statusOf } from '../find.ts';
 import { JOINED, joinedDirectory, joinedFiles } from '../join/joined-files.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
-import { groupOf, legacyName, type ProcessHost, prepareGroups } from '../start.ts';
+import { groupOf, legacyName, type ProcessHost } from '../start.ts';
+import { startAsChild } from '../tasks/runner.ts';
 import { readProcess, readTicket } from '../ticket.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { commandWords, imageCommandWords } from './command.ts';
 import { type KeeperOrders, startKeeper } from './keeping.ts';
-import { readOnlyWords, type SpawnedCommand, spawnReadOnly } from './read-only.ts';
+import { commandIn, readOnlyWords } from './read-only.ts';
 import { statePaths } from './state-paths.ts';
 import { type OpenedStreams, openFifos, openPipes } from './streams.ts';
 import { openTerminal } from './terminal.ts';
@@ -32,6 +34,14 @@ export interface ExecContext extends Pick<SeparateUsers, 'reserveUsers'> {
   readonly joins: Pick<Joining, 'startJoined' | 'joined'>;
   readonly managed: () => Promise<ManagedSupervisor>;
   readonly isStopping: (activation: string) => boolean;
+}
+
+interface SpawnedCommand {
+  readonly pid: number;
+  readonly pipes: Pipes;
+  readonly exit: Promise<Exit | null>;
+  /** The command's own process, which leads its group; `null` while it is not there. */
+  leader(): number | null;
 }
 
 export type StartedExec = SpawnedCommand & {
@@ -93,7 +103,12 @@ export async function startCommand(
   const started =
     confined.value === null
       ? await joinTree({ ...prepared.value, name: run, ...how }, context)
-      : await spawnReadOnly(prepared.value.command, confined.value, streams);
+      : await startReadOnly(
+          run,
+          request.launch,
+          { words: prepared.value.command, sandbox: confined.value, runs, stdio },
+          context,
+        );
   if (!started.ok) return started;
   const identity = isManaged ? readProcess(joinedFiles(files, run)) : null;
   const unified = machine.hierarchies.find(({ name }) => name === 'unified');
@@ -120,17 +135,18 @@ async function prepareCommand(request: ExecOrders, context: ExecContext): Promis
   return words.ok ? ok({ ...prepared.value, command: words.value }) : words;
 }
 
-/** The command gets its own copy of the program's limits, so that it cannot exhaust the program's (I7). */
-async function confine(request: ExecOrders, context: ExecContext, directory: string, runs: RunsAs | null) {
-  const { run, launch, state } = request;
-  const { options, machine } = context;
+async function confine(request: ExecOrders, { options }: ExecContext, directory: string, runs: RunsAs | null) {
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
   const view = await prepareView(request, runs, options);
   if (!view.ok) return view;
-  const sandbox = await readOnlyWords(bubblewrap, [...statePaths(state), directory], runs, viewWords(view.value));
-  if (!sandbox.ok) return sandbox;
-  const limits = prepareGroups(launch, run, machine, groupOf(machine, run), options.fleet);
-  return limits.ok ? ok({ sandbox: sandbox.value, limits: limits.value, runs }) : limits;
+  return readOnlyWords(bubblewrap, [...statePaths(request.state), directory], runs, viewWords(view.value));
+}
+
+async function startReadOnly(...task: Parameters<typeof startAsChild>): Promise<Outcome<SpawnedCommand>> {
+  const child = await startAsChild(...task);
+  if (child.ok) return ok({ ...child.value, leader: () => commandIn(child.value.pid) });
+  const { code, reason } = child.refusal;
+  return code === 'limit-not-enforceable' ? child : refused(refusal('exec-not-started', reason));
 }
 
 async function joinTree(request: JoinStart, context: ExecContext): Promise<Outcome<SpawnedCommand>> {

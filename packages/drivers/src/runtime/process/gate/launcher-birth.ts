@@ -15,7 +15,7 @@ import type { GateOrders } from './orders.ts';
 const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './launcher.js';
 const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
 const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
-export const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
+const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
 const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
 
 type Inside = ImagePrograms['inside'];
@@ -40,6 +40,7 @@ export async function orderLauncher(
   files: ProcessFiles,
   runs: RunsAs | null,
   inside?: Inside,
+  probe?: GateOrders['probe'],
 ): Promise<Outcome<LauncherBirth>> {
   const state = request.start === 'gated' ? request.state : null;
   if (request.start === 'gated' && state?.lease !== 'file')
@@ -54,6 +55,7 @@ export async function orderLauncher(
     ...(port === undefined
       ? {}
       : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
+    ...(probe && { probe }),
     argv: [program, ...args] as const,
   };
   const launcher = await placeOrders(request, words, files, runs, inside, orders);

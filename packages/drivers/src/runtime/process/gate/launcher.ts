@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { linkSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
@@ -47,7 +48,12 @@ function answer(socket: Socket, line: string): void {
 
 /** Returns only if this Node has no `execve`. */
 function becomeProgram(): string {
-  process.execve?.(program, [...orders.argv], { ...orders.environment });
+  // Not before the gate opens, because a probe command can write the state (I1).
+  const [node, ...args] = orders.probe?.server ?? [];
+  if (node !== undefined) spawn(node, args, { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
+  // systemd adds variables such as CREDENTIALS_DIRECTORY. In a container, the launcher's variables are blanked.
+  const inherited = orders.log === undefined ? process.env : {};
+  process.execve?.(program, [...orders.argv], { ...inherited, ...orders.environment });
   return 'this Node cannot become another program';
 }
 

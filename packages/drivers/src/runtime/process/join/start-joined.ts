@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { PassThrough, pipeline, type Readable } from 'node:stream';
 import type { Exit } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
@@ -9,10 +8,10 @@ import { makeGroup } from '../../../system/linux/control-group.ts';
 import { identify } from '../../../system/linux/identity.ts';
 import { legacyGroups, openFilesWords } from '../../../system/linux/limits.ts';
 import { userWords } from '../../../system/user/words.ts';
-import type { JoinStart, Pipes } from '../../supervisor/joining.ts';
+import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FileDigests } from '../file-digests.ts';
 import { statusOf } from '../find.ts';
-import { ALIVE_DESCRIPTOR, giveBirth, whenExeced } from '../launch.ts';
+import { ALIVE_DESCRIPTOR, type Child, follow, giveBirth, whenExeced } from '../launch.ts';
 import { executed } from '../launched.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
@@ -36,7 +35,7 @@ export interface JoinContext {
 export interface Spawned {
   readonly identity: ProcessIdentity;
   /** `null` under a manager, where the process is not this daemon's child. */
-  readonly child: { readonly pipes: Pipes; readonly exit: Promise<Exit> } | null;
+  readonly child: Child | null;
 }
 
 /** `exit` means that the process exited before it could be identified. */
@@ -81,22 +80,20 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, conte
   const become = userWords(main.runs ?? null);
   const born = await giveBirth({
     words,
-    files: own,
     stdio: output.stdio,
     groups: [group, ...legacyGroups(machine.hierarchies, legacyName(options.fleet, activation))],
     wrapper: [...limit.value, ...become],
     namespace,
-    aliveAt: ALIVE_DESCRIPTOR,
+    alive: { fifo: own.alive, at: ALIVE_DESCRIPTOR },
   });
   if (!born.ok) return born;
   const child = born.value;
-  const exit = new Promise<Exit>((resolve) => void child.once('exit', (code, signal) => resolve({ code, signal })));
-  const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
+  const followed = follow(child);
   const identity = identify(child.pid, group.path, machine.from);
   if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
   const wrappers = [namespace === null ? [] : [NSENTER], limit.value, become];
   await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, wrappers, options.timers)]);
-  return ok({ identity: identity.value, child: { pipes, exit } });
+  return ok({ identity: identity.value, child: followed });
 }
 
 /** Starts the process through the main process's manager. A child of the daemon would escape the confinement. */
@@ -117,10 +114,6 @@ async function joinManaged(
   if (!started.ok) return started;
   return ok('exit' in started.value ? started.value : { ...started.value, child: null });
 }
-
-/** Node discards the unread output of a child that exits. */
-export const held = (output: Readable | null): Readable | null =>
-  output === null ? null : pipeline(output, new PassThrough(), () => {});
 
 /**
  * Why the activation may not write, or `null`. Checked here because a joined process never reads the lease row itself.

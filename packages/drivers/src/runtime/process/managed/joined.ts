@@ -43,7 +43,8 @@ export class ManagedJoins {
     const order = { role: 'task', request, files, runs: runs ?? null, ...(attached && { attached }) } as const;
     const launch = await prepareLaunch(manager.value, order, this.#context);
     if (!launch.ok) return launch;
-    const { words, marks, start } = launch.value;
+    using prepared = launch.value;
+    const { words, marks, start } = prepared;
     const ticket = { ...ticketFor(request, words, machine.from, null, null, null), ...marks, manager: contract };
     const started = await this.#processes.start(
       { name, files, ticket, contract },

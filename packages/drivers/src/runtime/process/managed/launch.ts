@@ -1,7 +1,9 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ManagerContract } from '@idunn/release';
+import { readOwnIfThere } from '../../../system/files.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
+import { probeEnvironment } from '../../activations/probe-words.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { type LauncherBirth, orderLauncher, orderTask } from '../gate/launcher-birth.ts';
@@ -10,7 +12,8 @@ import type { ProcessFiles } from '../process-files.ts';
 import type { ProcessContext } from '../start.ts';
 import type { Ticket } from '../ticket.ts';
 import { bindsFor } from '../writable/binds.ts';
-import { pathsOf, withoutWrites } from './paths.ts';
+import { namespaceFor } from '../writable/view.ts';
+import { ownProgram, pathsOf, withoutWrites } from './paths.ts';
 
 export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attached' | 'isolation'> {
   /** A task is a companion, job, migration or command. It has no gate and no port. */
@@ -18,51 +21,71 @@ export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attach
   readonly request: StartRequest;
   readonly files: ProcessFiles;
   readonly runs: RunsAs | null;
-  /** A program of Idunn's that runs in the program's place, and the directory with its files. */
-  readonly wrapper?: { readonly replace: (words: LaunchWords) => Promise<LaunchWords>; readonly directory: string };
+  /** A program of Idunn's that runs in the program's place, and the paths that it needs. */
+  readonly wrapper?: {
+    readonly replace: (words: LaunchWords) => Promise<LaunchWords>;
+    readonly read: readonly string[];
+  };
 }
 
-export interface ManagedLaunch {
+/** It may hold a mount namespace open. Dispose of it once the process has been identified. */
+export interface ManagedLaunch extends Disposable {
   /** The program's own argv and environment, and what its ticket keeps to recognise it. */
   readonly words: LaunchWords;
   readonly marks: Pick<Ticket, 'script' | 'becomes' | 'image'>;
-  /** The launcher of a gated start. */
+  /** The launcher, if the ticket must tell it from the program. */
   readonly gated: LauncherBirth | null;
   readonly start: Omit<ManagedStart<ManagerContract>, 'name' | 'contract'>;
 }
 
 /** Prepares what a manager needs to start one program of a release. Starts nothing. */
 export async function prepareLaunch(
-  { images }: ProcessManager,
+  manager: ProcessManager,
   { role, request, files, runs, attached, isolation, wrapper }: LaunchOrder,
   { options, digests }: Pick<ProcessContext, 'options'> & Partial<Pick<ProcessContext, 'digests'>>,
 ): Promise<Outcome<ManagedLaunch>> {
+  const { images, isolates } = manager;
   const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { marks } = program.value;
   const words = (await wrapper?.replace(program.value.words)) ?? program.value.words;
-  const binds = await bindsFor({ ...request, copy: isolation?.copy ?? undefined }, runs, options);
+  const binds = isolates ? await bindsFor({ ...request, copy: isolation?.copy ?? undefined }, runs, options) : ok({});
   if (!binds.ok) return binds;
   const isGated = request.start === 'gated';
   const isImageTask = images !== undefined && role === 'task';
+  const minted = role === 'service' ? readOwnIfThere(files.probe) : null;
+  const server = minted === null ? undefined : options.probeServer && ownProgram(options.probeServer, manager);
+  const probe = server && {
+    ...(JSON.parse(minted ?? '') as object),
+    // Only now are the secrets and the image's settings known.
+    environment: probeEnvironment(words.environment),
+    cwd: words.cwd,
+    server: [...server.argv, files.orders] as const,
+  };
   const ordered = isImageTask
     ? await orderTask(request, words, files, runs, images.inside, attached === undefined ? null : images.inside.streams)
-    : isGated || images !== undefined
-      ? await orderLauncher(request, words, [], files, runs, images?.inside)
+    : isGated || images !== undefined || probe !== undefined
+      ? await orderLauncher(request, words, [], files, runs, images?.inside, probe)
       : ok(null);
   if (!ordered.ok) return ordered;
   const launcher = ordered.value;
-  const { read, write } = pathsOf(request, words, launcher?.words ?? null, files, options);
-  const needed = { read: [read, isImageTask ? files.orders : [], wrapper?.directory ?? []].flat(), write };
+  const { read, write } = pathsOf(request, program.value.words, launcher?.words ?? null, files, options);
+  const more = [isImageTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? []].flat();
+  const needed = { read: [...new Set([...read, ...more])], write };
   const paths = attached?.isReadOnly === true ? withoutWrites(needed, request.state) : needed;
+  const opened = isolates ? ok(null) : await namespaceFor(request, runs, options);
+  if (!opened.ok) return opened;
+  const namespace = opened.value;
   const start = {
     request,
     words: launcher?.words ?? words,
     runs,
     paths,
     ...binds.value,
+    ...(namespace && { enter: namespace.words() }),
     ...(attached && { attached }),
     ...(isolation && { isolation }),
   };
-  return ok({ words, marks, gated: isGated ? launcher : null, start });
+  const close = (): void => namespace?.[Symbol.dispose]();
+  return ok({ words, marks, gated: isGated || images === undefined ? launcher : null, start, [Symbol.dispose]: close });
 }

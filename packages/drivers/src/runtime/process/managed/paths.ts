@@ -1,18 +1,31 @@
 import { findPackageJSON } from 'node:module';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ManagerContract, StateContract } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
-import type { ManagedStart } from '../../supervisor/manager.ts';
+import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { statePaths } from '../exec/state-paths.ts';
 import type { ProcessFiles } from '../process-files.ts';
 
 type Paths = ManagedStart<ManagerContract>['paths'];
 
-export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+
+/** One of Idunn's own Node programs as a managed process starts it, and the paths that it needs there. */
+export function ownProgram(
+  [node, ...args]: LaunchWords['argv'],
+  { images }: ProcessManager,
+): { readonly argv: LaunchWords['argv']; readonly read: readonly string[] } {
+  const directory = packageOf(args.at(-1) ?? '');
+  // An installed package has bundled programs. In a checkout they import the other packages.
+  const root = basename(dirname(directory)) === 'packages' ? dirname(dirname(directory)) : directory;
+  return images
+    ? { argv: [...images.inside.node, ...args], read: [root] }
+    : { argv: [node, ...args], read: [root, node] };
+}
 
 /**
  * The paths that a process needs besides the system's. They never include Idunn's private files, other activations or

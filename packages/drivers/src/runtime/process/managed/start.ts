@@ -28,7 +28,8 @@ export async function startManaged(
   const runs = await runsAs(request, files);
   const launch = await prepareLaunch(manager.value, { role: 'service', request, files, runs }, context);
   if (!launch.ok) return launch;
-  const { words, marks, gated, start } = launch.value;
+  using prepared = launch.value;
+  const { words, marks, gated, start } = prepared;
   const ticket = { ...ticketFor(request, words, machine.from, null, gated, runs), ...marks, manager: contract };
   const started = await processes.start({ name, files, ticket, contract }, { ...start, name, contract }, async () => {
     if (!(await takeTicket(files, ticket))) return spent(name);

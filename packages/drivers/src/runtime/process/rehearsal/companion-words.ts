@@ -15,13 +15,13 @@ export function companionWords(
     const words = launchWords({ ...context, launch: companionLaunch(context.launch, companion) });
     if (!words.ok) return words;
     const { name, settleMs, program } = companion;
-    // The container sets user and limits, and its PATH finds the program.
+    // The image's PATH finds the program.
     const isImage = program.kind === 'image';
     const argv = isImage
       ? ok(words.value.argv.slice(1))
       : executedWords(words.value.argv, words.value.environment['PATH']);
     if (!argv.ok) return argv;
-    all.push({ name, argv: [...(isImage ? [] : before), ...argv.value], cwd: words.value.cwd, settleMs });
+    all.push({ name, argv: [...before, ...argv.value], cwd: words.value.cwd, settleMs });
   }
   return ok(all);
 }

@@ -15,10 +15,10 @@ export interface RehearsalPaths {
   readonly copy: string;
   readonly log: string;
   readonly files: ProcessFiles;
-  /** The manager's contract, written before the rehearsal's container is created. */
+  /** The manager's contract, written before the rehearsal's container or unit is created. */
   readonly contract: string;
-  /** Written by the rehearser. */
-  readonly result: string;
+  /** Otherwise the path of its control group, written before that is created. */
+  readonly group: string;
 }
 
 /** The directories of rehearsals. Each is created first and removed last, so that leftovers can always be found. */
@@ -37,14 +37,13 @@ export class RehearsalDirectories {
     const id = `${PREFIX}${name}`;
     const directory = join(this.#directory, id);
     const files = processFiles(this.#runtime, id);
-    const result = join(files.own, 'result.json');
     return {
       id,
       directory,
       copy: join(this.#copies, id, 'state'),
       log: join(directory, 'program.log'),
       files,
-      result,
+      group: join(directory, 'group'),
       contract: join(directory, 'contract.json'),
     };
   }

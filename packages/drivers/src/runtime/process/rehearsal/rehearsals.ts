@@ -7,32 +7,24 @@ import { makeCopy } from '../../../state/copy/make-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { gatherSecrets } from '../../../system/secrets/gather.ts';
-import type { SecretValue } from '../../../system/secrets/records.ts';
-import { prepareStart } from '../../activations/driver.ts';
 import { redactorFor, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
-import { carriersOf } from '../carriers.ts';
-import { findProcess } from '../find.ts';
 import type { ProcessDriverOptions } from '../options.ts';
-import { endAll } from '../others.ts';
 import { closeOutput } from '../output.ts';
-import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '../start.ts';
-import { stopTree } from '../stop.ts';
-import { endUnderManager } from '../tasks/under-manager.ts';
+import { groupOf, type ProcessHost } from '../start.ts';
+import { endTask, taskManager } from '../tasks/runner.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
-import { type ProgramView, strayWarning, withDatabaseHint } from './outside-stores.ts';
+import { strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
-import { stage } from './stage.ts';
+import { type StagedRehearsal, type Staging, stage } from './stage.ts';
 
-/** How long the rehearser itself may take to begin and to end, in milliseconds. */
-const REHEARSER_MS = 20_000;
-/** How long to wait for a process to disappear after SIGKILL. */
-const KILL_MS = 5_000;
+/** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
+const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
 /** Last lines of the program's log in a refusal. */
 const LAST_LINES = 20;
 
@@ -92,10 +84,12 @@ export class Rehearsals {
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { target, rehearsal } = request;
-    const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
-    // A container confines its own rehearsal. Any other manager requires the sandbox.
+    const manager = await taskManager(request.launch, this.#context.options);
+    if (!manager.ok) return manager;
+    const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
+    // A manager that runs no tasks requires the sandbox.
     if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
-    if (sandbox.ok && sandbox.value !== null && !existsSync(request.state.root)) {
+    if (sandbox.ok && manager.value?.images === undefined && !existsSync(request.state.root)) {
       return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
     }
     const secrets = await gatherSecrets(request.launch.secrets, this.#context.options);
@@ -121,15 +115,19 @@ export class Rehearsals {
       case 'failed':
         return failed(request, `its state could not be copied: ${copied.because}`);
       case 'copied':
-        return this.#play(request, place, sandbox.ok ? sandbox.value : null, secrets.value, signal);
+        return this.#play(
+          request,
+          place,
+          { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value },
+          signal,
+        );
     }
   }
 
   async #play(
     request: RehearsalRequest,
     place: RehearsalPaths,
-    sandbox: string | null,
-    secrets: readonly SecretValue[],
+    { manager, sandbox, secrets }: Pick<Staging, 'manager' | 'sandbox' | 'secrets'>,
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { options, machine, ports } = this.#context;
@@ -145,49 +143,38 @@ export class Rehearsals {
       secrets,
       sandbox,
       rehearser: this.#rehearsal.rehearser,
-      prlimit: machine.prlimit,
+      manager,
       options,
-      artifactFile: (artifact, path) => options.artifactFile(request.release, artifact, path),
+      machine,
     });
     if (!staged.ok) return staged;
-    const { launch, dress, seen: view } = staged.value;
-    const start = await prepareStart(options, launch, place.log);
-    if (!start.ok) return start;
-    if (launch.launch.program.kind === 'image') {
-      const { rehearseImage } = await import('./image.ts');
-      const context = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
-      const ended = await rehearseImage(start.value, staged.value.looking, context);
-      if (signal.aborted) return failed(request, WITHDRAWN);
-      return ended.ok ? this.#verdict(request, { ...place, result: ended.value }, view) : ended;
-    }
-    const over = Promise.withResolvers<void>();
-    const finish = (): void => over.resolve();
-    const settleMs = longestSettleMs(request.launch.companions);
-    const withdraw = options.timers.after(request.rehearsal.timeoutMs + settleMs + REHEARSER_MS, finish);
-    signal.addEventListener('abort', finish, { once: true });
-    try {
-      const started = await startProgram(start.value, { options, machine, files: place.files, dress, onExit: finish });
-      if (!started.ok) return started;
-      this.logs.keep(place.log, start.value.logLimits);
-      if (!signal.aborted) await over.promise;
-      return signal.aborted ? failed(request, WITHDRAWN) : await this.#verdict(request, place, view);
-    } finally {
-      withdraw();
-      signal.removeEventListener('abort', finish);
+    const { companions, limits } = request.launch;
+    const overdue = new AbortController();
+    const extraMs = longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
+    const cancel = options.timers.after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
+    this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
+    const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(() => {
+      cancel();
       this.logs.drop(place.log);
-    }
+    });
+    if (signal.aborted) return failed(request, WITHDRAWN);
+    return ended.ok ? this.#verdict(request, place, staged.value) : ended;
   }
 
   /** Combines the rehearser's result with the program's last output, redacted. */
-  async #verdict(request: RehearsalRequest, place: RehearsalPaths, view: ProgramView): Promise<Outcome<RehearsalPass>> {
-    const result = await readResult(place.result);
+  async #verdict(
+    request: RehearsalRequest,
+    place: RehearsalPaths,
+    staged: StagedRehearsal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const result = await readResult(staged.result);
     if (result?.passed === true && result.databases.length === 0) return ok('passed');
     if (result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const clean = (text: string): string =>
       Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
-    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, view)));
+    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
     if (result?.passed === true) return ok({ warnings });
     const probe = result && {
       said: clean(result.said),
@@ -213,26 +200,13 @@ export class Rehearsals {
    */
   async #end(place: RehearsalPaths): Promise<string | null> {
     const { options, machine, ports } = this.#context;
-    const { from } = machine;
-    const { killMs = KILL_MS, timers, fleet } = options;
     const { id, files } = place;
     const contract = readOwnIfThere(place.contract);
-    const kept =
-      contract && (await endUnderManager(id, JSON.parse(contract) as ManagerContract, this.#context, killMs));
-    if (kept) return `rehearsal ${id} cannot be ended: ${kept}`;
-    const group = groupOf(machine, id);
-    const unified = machine.room?.hierarchy ?? null;
-    const found = await findProcess({ activation: id, files, from, unified, expectedGroup: group });
-    if (found.kind === 'seen') {
-      const handle = handleOf('rehearsal', id, found.value.identity, files);
-      const context = { from, timers, unified, fifo: files.alive, singleProcess: false, killMs };
-      const stopped = await stopTree(handle, 0, context);
-      if (stopped.kind === 'unknown') return `rehearsal ${id} cannot be ended: ${stopped.because}`;
-    }
-    const { left } = await endAll(await carriersOf(id, from), { from, timers, killMs });
-    if (left.length > 0) return `rehearsal ${id} cannot be ended: process ${left.map(({ pid }) => pid).join(', ')}`;
-    clearGroups(id, machine, group, fleet);
-    await closeOutput(files, timers);
+    const group = readOwnIfThere(place.group) || groupOf(machine, id);
+    const where = contract === null ? { group } : { manager: JSON.parse(contract) as ManagerContract };
+    const left = await endTask(id, where, this.#context);
+    if (left !== null) return `rehearsal ${id} cannot be ended: ${left}`;
+    await closeOutput(files, options.timers);
     await removeScratch(options.roots, id);
     await removePlace(place);
     ports().forget(id);

@@ -1,20 +1,28 @@
 import { join } from 'node:path';
-import type { LaunchRequest, RehearsalRequest } from '@idunn/authority';
+import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import type { LaunchContract } from '@idunn/release';
-import { makeFifo, placePrivate } from '../../../system/files.ts';
+import { hostInterpreters, type LaunchContract, writeDurably } from '@idunn/release';
+import { placePrivate } from '../../../system/files.ts';
 import { openFilesWords } from '../../../system/linux/limits.ts';
 import type { SecretValue } from '../../../system/secrets/records.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo } from '../../../system/user/give.ts';
 import { openWay } from '../../../system/user/way.ts';
 import { type RunsAs, userWords } from '../../../system/user/words.ts';
+import { prepareStart } from '../../activations/driver.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
-import { probeWords } from '../../activations/probe-words.ts';
+import { probeEnvironment, probeWords } from '../../activations/probe-words.ts';
 import { placeSecrets } from '../../activations/secrets.ts';
+import type { ProcessManager } from '../../supervisor/manager.ts';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import { executed } from '../launched.ts';
+import { ownProgram } from '../managed/paths.ts';
+import { groupOf, type ProcessContext } from '../start.ts';
+import { runAsChild, runUnderManager } from '../tasks/runner.ts';
+import type { RunTask } from '../tasks/task.ts';
 import { viewWords } from '../writable/mounts.ts';
-import { prepareView, type ViewOptions } from '../writable/view.ts';
+import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-words.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
@@ -24,80 +32,95 @@ import { sandboxWords } from './sandbox.ts';
 /** The extra threads and memory allowed for the rehearser itself. */
 const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 
-export interface Staging {
+export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
   readonly request: RehearsalRequest;
   readonly place: RehearsalPaths;
   readonly port: number | null;
   readonly secrets: readonly SecretValue[];
-  /** The path of `bwrap`. With `null`, the program sees the copy at its own path and has network access. */
+  /** The manager that runs and confines the rehearsal, if there is one. */
+  readonly manager: ProcessManager | null;
+  /** The path of `bwrap`. Without it or a manager, the program sees the copy at its own path and has network access. */
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
-  readonly prlimit: string | null;
-  readonly options: ViewOptions;
-  readonly artifactFile: (artifact: string, path: string) => string;
 }
 
-/** A rehearsal that is ready to be started as one launch of its own. */
 export interface StagedRehearsal {
-  readonly launch: LaunchRequest;
-  /** Wraps the program's command in the rehearser and the sandbox. */
-  readonly dress: (words: LaunchWords) => Promise<LaunchWords>;
+  readonly run: RunTask;
+  /** The file in which the rehearser writes its verdict. */
+  readonly result: string;
   readonly seen: ProgramView;
-  /** The rehearser's instructions, except for the program's command. */
-  readonly looking: Omit<RehearsalOrders, 'argv' | 'environment' | 'cwd'>;
 }
+
+/** Writes the rehearser's orders for a program, and returns the command that runs in the program's place. */
+type Replace = (program: LaunchWords) => Promise<LaunchWords>;
 
 /**
  * Creates an activation directory without keys or signed documents, so that the program cannot report presence. The
  * secrets are the real ones.
  */
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
-  const { request, place, sandbox, secrets } = staging;
+  const { request, place, manager, sandbox, options } = staging;
   const { launch, health, target, release } = request;
-  const wrapper = openFilesWords(launch.limits, staging.prlimit);
-  if (!wrapper.ok) return wrapper;
+  const { files, copy } = place;
+  const openFiles = manager ? ok([]) : openFilesWords(launch.limits, staging.machine.prlimit);
+  if (!openFiles.ok) return openFiles;
   const activation = activationOf(staging);
-  const state =
-    sandbox === null && launch.program.kind !== 'image' ? { ...request.state, root: place.copy } : request.state;
-  const { artifactFile } = staging;
+  const state = (manager ?? sandbox) === null ? { ...request.state, root: copy } : request.state;
+  const artifactFile = (artifact: string, path: string): string => options.artifactFile(release, artifact, path);
   const runs = chooseUser(launch, request.state, []);
-  const context = { launch, state, activation, activationDirectory: place.files.directory, artifactFile, runs };
+  const context = { launch, state, activation, activationDirectory: files.directory, artifactFile, runs };
   const passable = await openWay(context, runs);
   if (!passable.ok) return passable;
-  const probe = probeWords(health, context);
-  if (!probe.ok) return probe;
-  if (probe.value === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
-  const companions = companionWords(context, [...userWords(runs), ...wrapper.value]);
+  const filled = probeWords(health, context);
+  if (!filled.ok) return filled;
+  const probe = filled.value;
+  if (probe === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
+  // A manager starts the rehearser as the program's user. Otherwise the rehearser switches the user of each child.
+  const before = manager ? [] : [...userWords(runs), ...openFiles.value];
+  const companions = companionWords(context, before);
   if (!companions.ok) return companions;
-  await furnish(place, secrets, runs);
-  const view = await prepareView({ release, launch, state, activation, copy: place.copy }, runs, staging.options);
-  if (!view.ok) return view;
+  await placeSecrets(files, staging.secrets);
+  if (runs !== null) for (const directory of [files.directory, copy]) await giveTo(directory, runs);
+  await placePrivate(files.launch, '{}\n');
+  const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
+  const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
+  const start = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
+  if (!start.ok) return start;
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
-  const looking = {
-    schema: 'idunn.rehearsal-orders/v1',
-    companions: companions.value,
-    probe: probe.value,
-    endpoint: activation.endpoint,
-    socket: launch.endpoint?.socket === true ? place.files.endpoint : null,
-    intervalMs: health.intervalMs,
-    probeTimeoutMs: health.timeoutMs,
-    successes: health.successes,
-    timeoutMs: request.rehearsal.timeoutMs,
-    result: place.result,
-    search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0),
-  } as const;
-  const withRoom = { ...launch, limits: withRehearser(launch.limits) };
-  return ok({
-    launch: { requestId: place.id, target, activation, release, launch: withRoom, state, start: 'embedded' },
-    seen,
-    looking,
-    dress: ({ argv, environment, cwd }) =>
-      dressed(
-        staging,
-        { ...looking, argv: [...userWords(runs), ...wrapper.value, ...argv], environment, cwd },
-        viewWords(view.value),
-      ),
-  });
+  const directory = manager ? files.directory : files.own;
+  const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
+  const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
+  const replace: Replace = async ({ argv, environment, cwd }) => {
+    const orders: RehearsalOrders = {
+      schema: 'idunn.rehearsal-orders/v1',
+      argv: [...before, ...argv],
+      environment,
+      cwd,
+      companions: companions.value.map((one) => (manager?.images ? { ...one, cwd } : one)),
+      // The rehearser is inside the container already, so it needs no probe server.
+      probe:
+        manager && 'socket' in probe
+          ? { kind: 'command', argv: probe.argv, environment: probeEnvironment(environment), cwd }
+          : probe,
+      endpoint: activation.endpoint,
+      socket: launch.endpoint?.socket === true ? files.endpoint : null,
+      intervalMs: health.intervalMs,
+      probeTimeoutMs: health.timeoutMs,
+      successes: health.successes,
+      timeoutMs: request.rehearsal.timeoutMs,
+      result,
+      search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0),
+    };
+    await placePrivate(ordersFile, JSON.stringify(orders), (manager && runs) ?? undefined);
+    const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
+    return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
+  };
+  if (manager === null) return ok({ seen, result, run: inSandbox(staging, start.value, runs, replace) });
+  await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
+  const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
+  const isolation = { copy, network: request.rehearsal.network === true, hidden: [] };
+  const order = { role: 'service', request: start.value, files, runs, wrapper, isolation } as const;
+  return ok({ seen, result, run: (signal) => runUnderManager(manager, order, options, signal) });
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({
@@ -111,45 +134,32 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
   endpoint: launch.endpoint === null || port === null ? null : { host: '127.0.0.1', port },
 });
 
-async function furnish(
-  { files, copy }: RehearsalPaths,
-  secrets: readonly SecretValue[],
-  runs: RunsAs | null,
-): Promise<void> {
-  await placeSecrets(files, secrets);
-  if (runs !== null) for (const directory of [files.directory, copy]) await giveTo(directory, runs);
-  await makeFifo(files.alive);
-  await placePrivate(files.launch, '{}\n');
-}
-
-async function dressed(
-  { request, place, sandbox, rehearser }: Staging,
-  orders: RehearsalOrders,
-  writable: readonly string[],
-): Promise<LaunchWords> {
-  const { copy, files } = place;
-  const { cwd } = orders;
-  const ordersFile = join(files.own, 'orders.json');
-  await placePrivate(ordersFile, `${JSON.stringify(orders)}\n`);
-  const view = {
-    copy,
-    stateRoot: request.state.root,
-    activationDirectory: files.directory,
-    ownDirectory: files.own,
-    cwd,
-    writable,
-    network: request.rehearsal.network === true,
+function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null, replace: Replace): RunTask {
+  const { id, copy, files, group } = staging.place;
+  return async (signal) => {
+    const writable = await prepareView({ ...request, copy }, runs, staging.options);
+    if (!writable.ok) return writable;
+    const program = await executed(request.command);
+    if (!program.ok) return program;
+    const words = await replace(program.value.words);
+    const view = {
+      copy,
+      stateRoot: staging.request.state.root,
+      activationDirectory: files.directory,
+      ownDirectory: files.own,
+      cwd: words.cwd,
+      writable: viewWords(writable.value),
+      network: staging.request.rehearsal.network === true,
+    };
+    const sandbox = staging.sandbox === null ? [] : sandboxWords(staging.sandbox, view);
+    await placePrivate(group, groupOf(staging.machine, id) ?? '');
+    return runAsChild({ request, files, words, sandbox, runs: null }, staging, signal);
   };
-  const around = sandbox === null ? [] : sandboxWords(sandbox, view);
-  const [program, ...args] = [...around, ...rehearser, ordersFile];
-  const environment = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
-  return { argv: [program, ...args], environment, entry: null, cwd };
 }
 
-/** The program and the rehearser share the raised limits. The open-files limit is applied to the program separately. */
+/** The program and the rehearser share the raised limits. */
 const withRehearser = (limits: LaunchContract['limits']): LaunchContract['limits'] => ({
   ...limits,
   memoryBytes: limits.memoryBytes === null ? null : limits.memoryBytes + REHEARSER.memoryBytes,
   processes: limits.processes === null ? null : limits.processes + REHEARSER.processes,
-  openFiles: null,
 });

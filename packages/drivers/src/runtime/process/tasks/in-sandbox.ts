@@ -1,11 +1,8 @@
-import type { Exit } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import { userWords } from '../../../system/user/words.ts';
-import { ALIVE_DESCRIPTOR, giveBirth } from '../launch.ts';
 import { executed } from '../launched.ts';
-import { openOutput } from '../output.ts';
-import { groupOf, type ProcessContext, prepareGroups } from '../start.ts';
+import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
+import { runAsChild } from './runner.ts';
 import { migrationSandbox } from './sandbox.ts';
 import type { RunTask, Task } from './task.ts';
 
@@ -22,8 +19,7 @@ export async function inSandbox(
   { bubblewrap, temporary }: Sandbox,
   { options, machine }: ProcessContext,
 ): Promise<Outcome<RunTask>> {
-  const { launch, state, log } = request;
-  const id = request.activation.activation;
+  const { state } = request;
   const writable = await prepareView({ ...request, copy: copy ?? undefined }, runs, options);
   if (!writable.ok) return writable;
   const running = await executed(request.command);
@@ -41,20 +37,6 @@ export async function inSandbox(
     hidden,
     sockets,
   };
-  const confined = [...(bubblewrap === null ? [] : migrationSandbox(bubblewrap, view)), ...userWords(runs)];
-  return ok(async (signal) => {
-    const limited = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
-    if (!limited.ok) return limited;
-    const { groups } = limited.value;
-    const wrapper = [...limited.value.wrapper, ...confined];
-    using output = await openOutput(files, log, options);
-    const child = await giveBirth({ words, files, stdio: output.stdio, groups, wrapper, aliveAt: ALIVE_DESCRIPTOR });
-    if (!child.ok) return child;
-    const { promise, resolve } = Promise.withResolvers<Exit | null>();
-    child.value.ref();
-    child.value.once('exit', (code, name) => resolve({ code, signal: name }));
-    signal.addEventListener('abort', () => resolve(null));
-    if (signal.aborted) resolve(null);
-    return ok(await promise);
-  });
+  const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, view);
+  return ok((signal) => runAsChild({ request, files, runs, words, sandbox }, { options, machine }, signal));
 }

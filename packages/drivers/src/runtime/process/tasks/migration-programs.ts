@@ -12,7 +12,7 @@ import {
   type TaskRun,
   type TasksEnd,
 } from '../../../state/migration/tasks.ts';
-import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
+import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
 import { listeningPaths } from '../../../system/listener.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
@@ -33,17 +33,15 @@ import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
 import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
 import type { FindSandbox } from '../rehearsal/sandbox.ts';
-import { clearGroups, groupOf, type ProcessContext } from '../start.ts';
-import { stopGroup } from '../stop.ts';
+import { groupOf, type ProcessContext } from '../start.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { inSandbox } from './in-sandbox.ts';
+import { endTask, runUnderManager, taskManager } from './runner.ts';
 import { SOCKETS } from './sandbox.ts';
 import type { RunTask, Task, TaskPlace } from './task.ts';
-import { endUnderManager, openManager, runUnderManager } from './under-manager.ts';
 import { activationOf, checkSealed } from './words.ts';
 
-const KILL_MS = 5_000;
 /** How many last lines of output a failure report includes. */
 const LAST_LINES = 20;
 /** Keeps the report small enough for a refusal's record. */
@@ -92,9 +90,9 @@ export class MigrationPrograms implements MigrationTasks {
     const { target, launch, transition } = plan.value;
     const state = stateOf(plan.value);
     const runs = chooseUser(launch, state, []);
-    const opened = launch.manager && (await openManager(launch.manager, options));
-    if (opened?.ok === false) return opened;
-    const manager = opened?.value.run === undefined ? null : opened.value;
+    const opened = await taskManager(launch, options);
+    if (!opened.ok) return opened;
+    const manager = opened.value;
     const group = groupOf(machine, id);
     const place = manager && launch.manager ? { manager: launch.manager } : group === null ? null : { group };
     if (place === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
@@ -113,7 +111,6 @@ export class MigrationPrograms implements MigrationTasks {
     const remembered = await rememberSecrets(options, target, id, secrets.value);
     if (!remembered.ok) return remembered;
     await placeSecrets(files, secrets.value);
-    await makeFifo(files.alive);
     if (runs !== null) for (const given of [files.directory, temporary]) await giveTo(given, runs);
     await letPass(dirname(files.directory));
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
@@ -168,7 +165,7 @@ export class MigrationPrograms implements MigrationTasks {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
-      const left = await this.#kill(run.id, step.place);
+      const left = await endTask(run.id, step.place, this.#deps);
       await this.#closeOutput(run.id);
       if (fault === null && left === null) continue;
       const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
@@ -200,13 +197,12 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async end(id: string): Promise<string | null> {
-    const { options, machine, directory } = this.#deps;
+    const { options, directory } = this.#deps;
     const noted = readOwnIfThere(join(directory, id, 'run.json'));
     if (noted !== null) {
       const { log, ...place } = JSON.parse(noted) as TaskPlace & { readonly log: string };
-      const left = await this.#kill(id, place);
+      const left = await endTask(id, place, this.#deps);
       if (left !== null) return left;
-      if ('group' in place) clearGroups(id, machine, place.group, options.fleet);
       await this.#closeOutput(id);
       await scrubLogs(log, await this.#redactors().known(id));
       await this.#redactors().forget(id);
@@ -239,17 +235,6 @@ export class MigrationPrograms implements MigrationTasks {
       return signal.aborted ? 'was withdrawn' : `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
     }
     return exit.code === 0 ? null : `ended with ${exit.code === null ? exit.signal : `exit code ${exit.code}`}`;
-  }
-
-  /** Ends every process of the run. Returns why it cannot. */
-  async #kill(id: string, place: TaskPlace): Promise<string | null> {
-    if ('manager' in place) return endUnderManager(id, place.manager, this.#deps, KILL_MS);
-    const { options, machine } = this.#deps;
-    const unified = machine.hierarchies.find(({ name }) => name === 'unified');
-    if (unified === undefined) return 'the control group hierarchy is not mounted any more';
-    const context = { from: machine.from, timers: options.timers, killMs: KILL_MS };
-    const stopped = await stopGroup(join(unified.mount, place.group), 0, context);
-    return stopped.kind === 'unknown' ? stopped.because : null;
   }
 
   #closeOutput(id: string): Promise<void> {

@@ -23,4 +23,4 @@ export interface Task {
 export type RunTask = (signal: AbortSignal) => Promise<Outcome<Exit | null>>;
 
 /** Written before a run starts, so that a later daemon finds its processes (I6). */
-export type TaskPlace = { readonly group: string } | { readonly manager: ManagerContract };
+export type TaskPlace = { readonly group: string | null } | { readonly manager: ManagerContract };

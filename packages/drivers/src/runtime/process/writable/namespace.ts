@@ -14,8 +14,8 @@ const MAKING_MS = 30_000;
 /** A mount namespace without processes. Open descriptors keep it alive until a program enters it. */
 export interface Namespace extends Disposable {
   readonly descriptors: readonly number[];
-  /** The argv prefix for a child that inherits the descriptors starting at `first`. */
-  words(first: number): readonly string[];
+  /** The argv prefix for a child that inherits the descriptors from `first` on. Any other process opens ours. */
+  words(first?: number): readonly string[];
 }
 
 /**
@@ -49,9 +49,11 @@ function namespaceOf(pid: number, cwd: string): Outcome<Namespace> {
     const hasUsers = readlinkSync(`/proc/${pid}/ns/user`) !== readlinkSync('/proc/self/ns/user');
     const entered = { mount: 'ns/mnt', wd: `root${cwd}`, ...(hasUsers && { user: 'ns/user' }) };
     for (const path of Object.values(entered)) descriptors.push(openSync(`/proc/${pid}/${path}`, constants.O_RDONLY));
-    const words = (first: number): readonly string[] => [
+    const pathOf = (index: number, first?: number): string =>
+      first === undefined ? `/proc/${process.pid}/fd/${descriptors[index]}` : `/proc/self/fd/${first + index}`;
+    const words = (first?: number): readonly string[] => [
       NSENTER,
-      ...Object.keys(entered).map((option, index) => `--${option}=/proc/self/fd/${first + index}`),
+      ...Object.keys(entered).map((option, index) => `--${option}=${pathOf(index, first)}`),
       '--preserve-credentials',
       '--',
     ];
