@@ -1,6 +1,13 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import type { Fleet, Ran } from '../tests/e2e/lib/fleet.ts';
-import { addTeller, digestOf, freshValue, piped, spareOf, type Teller } from '../tests/e2e/lib/secrets.ts';
+import {
+  addSecretService,
+  digestOf,
+  freshValue,
+  piped,
+  type SecretService,
+  spareOf,
+} from '../tests/e2e/lib/secrets.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { Hunt } from './lib/hunt.ts';
 import { claim, type Proof } from './lib/proof.ts';
@@ -20,7 +27,7 @@ export const proof: Proof = {
       const looking = setInterval(() => hunt.processes(), LOOK_MS);
       try {
         await fleet.daemon();
-        const life = new Life(fleet, await addTeller(fleet, 'gated'), hunt);
+        const life = new Life(fleet, await addSecretService(fleet, 'gated'), hunt);
         await life.begin();
         note('deployed');
         await life.fail();
@@ -51,7 +58,7 @@ export const proof: Proof = {
 /** The life of the teller's secrets, searched at each stage. */
 class Life {
   readonly #fleet: Fleet;
-  readonly #teller: Teller;
+  readonly #service: SecretService;
   readonly #hunt: Hunt;
   readonly #now = { variable: '', command: '', slot: '', directory: '' };
   /** Values that were replaced. */
@@ -62,9 +69,9 @@ class Life {
   redactions = 0;
   belonging = 0;
 
-  constructor(fleet: Fleet, teller: Teller, hunt: Hunt) {
+  constructor(fleet: Fleet, service: SecretService, hunt: Hunt) {
     this.#fleet = fleet;
-    this.#teller = teller;
+    this.#service = service;
     this.#hunt = hunt;
   }
 
@@ -78,7 +85,7 @@ class Life {
   }
 
   async fail(): Promise<void> {
-    const { binding, sources } = this.#teller;
+    const { binding, sources } = this.#service;
     const good = await readFile(binding, 'utf8');
     for (const stage of ['build', 'start']) {
       await writeFile(binding, good.replace(`"no ${stage}"`, `"${stage}"`));
@@ -101,7 +108,7 @@ class Life {
     await this.#run(0, 'secret set teller DATABASE_URL', this.#next('variable'));
     await this.#run(0, 'secret rotate --key');
     await this.#run(0, 'hold engage teller --reason reboot');
-    await this.#teller.wipeRuntime();
+    await this.#service.wipeRuntime();
     await this.#fleet.daemon();
     await this.#run(0, 'logs teller');
     await this.#run(0, 'hold clear teller');
@@ -112,7 +119,7 @@ class Life {
   /** Once the target is at rest: every answer of the API, every file of the fleet, every environment. */
   async search(): Promise<void> {
     const { client, work } = this.#fleet;
-    const told = await until(this.#teller.told, (answer) => answer !== null);
+    const told = await until(this.#service.told, (answer) => answer !== null);
     for (const way of ['variable', 'command', 'slot', 'directory'] as const) {
       if (told?.[way] !== digestOf(this.#now[way])) this.wrong.push(`the ${way} is not the newest value`);
     }
@@ -151,8 +158,8 @@ class Life {
   }
 
   async #changeOthers(): Promise<void> {
-    await writeFile(this.#teller.sources.file, this.#next('directory'), { mode: 0o600 });
-    await writeFile(this.#teller.sources.vault, this.#next('command'));
+    await writeFile(this.#service.sources.file, this.#next('directory'), { mode: 0o600 });
+    await writeFile(this.#service.sources.vault, this.#next('command'));
     await this.#run(0, 'secret set teller tls.key', this.#next('slot'));
   }
 

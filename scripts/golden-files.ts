@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { must, mustSee } from '@idunn/authority/testing';
 import { createBucket } from '@idunn/replication/s3';
-import { CREDENTIALS, type Host, makeSite } from '../tests/e2e/lib/region.ts';
+import { CREDENTIALS, type Host, makeRegionFixture } from '../tests/e2e/lib/region.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 
 const NODE = `/usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-${process.arch}/bin/node`;
@@ -86,7 +86,7 @@ function keep(host: Host, room: string): string {
 }
 
 await using ends = new AsyncDisposableStack();
-const site = await makeSite({ after: (end) => ends.defer(end) }, ['web1', 'web2']);
+const site = await makeRegionFixture({ after: (end) => ends.defer(end) }, ['web1', 'web2']);
 const [web1, web2] = [site.host('web1'), site.host('web2')];
 const region = async () => {
   const status = await web1.client().status();

@@ -4,7 +4,7 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { regionJoined, regionMoves } from '@idunn/schemas';
 import { enableHaproxy, HAPROXY_STEPS, NO_HAPROXY } from './lib/haproxy.ts';
-import { CREDENTIALS, type Host, makeSite, NO_REGION } from './lib/region.ts';
+import { CREDENTIALS, type Host, makeRegionFixture, NO_REGION } from './lib/region.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -35,7 +35,7 @@ test('the page has the steps that are tried here', async () => {
 });
 
 test('Debian’s haproxy.service on two machines', { skip: NO_REGION || NO_HAPROXY }, async (t) => {
-  const site = await makeSite(t, ['web1', 'web2']);
+  const site = await makeRegionFixture(t, ['web1', 'web2']);
   const [web1, web2] = [site.host('web1'), site.host('web2')];
   await Promise.all([
     makeRepositories(web1.path('/srv/src')),

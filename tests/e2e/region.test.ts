@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { RegionAnswer, RegionServiceAnswer } from '@idunn/client';
 import { history, regionJoined, regionMoves, status } from '@idunn/schemas';
-import { CREDENTIALS, type Host, makeSite, NO_REGION } from './lib/region.ts';
+import { CREDENTIALS, type Host, makeRegionFixture, NO_REGION } from './lib/region.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -44,7 +44,7 @@ const bothAre = (host: Host, holds: (service: RegionServiceAnswer) => boolean): 
   );
 
 test('two machines and one bucket', { skip: NO_REGION }, async (t) => {
-  const site = await makeSite(t, ['web1', 'web2']);
+  const site = await makeRegionFixture(t, ['web1', 'web2']);
   const [web1, web2] = [site.host('web1'), site.host('web2')];
   await Promise.all([
     web1.sh('idunn setup --yes'),

@@ -3,7 +3,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet, type Ran, refusalOf } from './lib/fleet.ts';
-import { addTeller, digestOf, freshValue, piped, spareOf, type Told } from './lib/secrets.ts';
+import { addSecretService, digestOf, freshValue, piped, type SecretReport, spareOf } from './lib/secrets.ts';
 import { until } from './lib/until.ts';
 
 const done = ({ code, out, err }: Ran): string => {
@@ -14,7 +14,7 @@ const done = ({ code, out, err }: Ran): string => {
 test('secrets reach a program as it expects them, and are shown nowhere', async (t) => {
   const fleet = await makeFleet(t);
   await fleet.daemon();
-  const teller = await addTeller(fleet, 'overlapping');
+  const service = await addSecretService(fleet, 'overlapping');
   const values = {
     variable: freshValue(),
     command: freshValue(),
@@ -23,20 +23,20 @@ test('secrets reach a program as it expects them, and are shown nowhere', async 
   };
   const token = freshValue();
   const keep = (file: string, value: string): Promise<void> => writeFile(file, value, { mode: 0o600 });
-  await keep(teller.sources.file, values.directory);
-  await keep(teller.sources.vault, values.command);
-  const hasAll = (told: Told | null): number => {
+  await keep(service.sources.file, values.directory);
+  await keep(service.sources.vault, values.command);
+  const hasAll = (told: SecretReport | null): number => {
     const { pid = 0, ...digests } = told ?? {};
     assert.deepEqual(digests, Object.fromEntries(Object.entries(values).map(([way, value]) => [way, digestOf(value)])));
     return pid;
   };
   /** Kills the program once its spare is minted, after `change`; answers what its successor has. */
-  const crash = async (change: () => Promise<unknown>): Promise<Told | null> => {
-    const pid = hasAll(await teller.told());
+  const crash = async (change: () => Promise<unknown>): Promise<SecretReport | null> => {
+    const pid = hasAll(await service.told());
     await spareOf(fleet);
     await change();
     process.kill(pid, 'SIGKILL');
-    return until(teller.told, (told) => told !== null && told.pid !== pid);
+    return until(service.told, (told) => told !== null && told.pid !== pid);
   };
 
   await t.test('every missing value is named before anything is built', async () => {
@@ -54,33 +54,33 @@ test('secrets reach a program as it expects them, and are shown nowhere', async 
     const said = done(await fleet.idunn('up', 'teller', '--json'));
     assert.match(said, /fetching with \[secret NPM_TOKEN\]/);
     assert.ok(!said.includes(token));
-    hasAll(await teller.told());
+    hasAll(await service.told());
   });
 
   await t.test('a value that a command changed is taken by up without a commit', async () => {
     assert.equal((await fleet.up('teller')).outcome.outcome, 'unchanged');
     values.command = freshValue();
-    await keep(teller.sources.vault, values.command);
+    await keep(service.sources.vault, values.command);
     assert.equal((await fleet.up('teller')).outcome.outcome, 'admitted');
-    hasAll(await teller.told());
+    hasAll(await service.told());
   });
 
   await t.test('I9: a restart gets new values, and the last ones of a source that fails', async () => {
     const told = await crash(async () => {
       [values.variable, values.directory] = [freshValue(), freshValue()];
       done(await piped(fleet, `${values.variable}\n`, 'secret', 'set', 'teller', 'DATABASE_URL'));
-      await keep(teller.sources.file, values.directory);
-      await rm(teller.sources.vault);
+      await keep(service.sources.file, values.directory);
+      await rm(service.sources.vault);
     });
     hasAll(told);
     assert.equal(refusalOf((await fleet.up('teller')).outcome).code, 'secret-command-failed');
-    await keep(teller.sources.vault, values.command);
+    await keep(service.sources.vault, values.command);
   });
 
   await t.test('rotate hands over, and is recorded; what a restart needs is not removed', async () => {
     values.variable = freshValue();
     done(await piped(fleet, values.variable, 'secret', 'rotate', 'teller', 'DATABASE_URL', '--reason', 'it leaked'));
-    hasAll(await teller.told());
+    hasAll(await service.told());
     const history = await fleet.client.history({ subject: 'teller', limit: 1_000 });
     const newest = history.ok ? history.value.entries.find(({ kind }) => kind === 'secret.set') : undefined;
     assert.deepEqual(newest?.body, { name: 'DATABASE_URL', version: 3, reason: 'it leaked' });
@@ -102,12 +102,12 @@ test('secrets reach a program as it expects them, and are shown nowhere', async 
     done(await piped(fleet, values.variable, 'secret', 'set', 'teller', 'DATABASE_URL'));
     done(await fleet.idunn('secret', 'rotate', '--key'));
     done(await fleet.idunn('hold', 'engage', 'teller', '--reason', 'a reboot'));
-    await teller.wipeRuntime();
+    await service.wipeRuntime();
     assert.ok((await readFile(log, 'utf8')).includes(old));
     await fleet.daemon();
     assert.match(done(await fleet.idunn('logs', 'teller')), /variable is \[secret DATABASE_URL\]/);
     done(await fleet.idunn('hold', 'clear', 'teller'));
-    hasAll(await until(teller.told, (told) => told !== null));
+    hasAll(await until(service.told, (told) => told !== null));
     await until(
       () => readFile(log, 'utf8'),
       (text) => !text.includes(old),

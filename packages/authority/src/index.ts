@@ -3,7 +3,7 @@ export { type BatchDecision, decideBatch } from './decisions/batches/batch.ts';
 export { isSamePlan } from './decisions/candidate/preparing.ts';
 export { shortBuild, whyNotPermitted, whySourceRevoked } from './decisions/checks/permit.ts';
 export { admissionsOf } from './decisions/checks/retention.ts';
-export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
+export { chooseRelease, whyStateMovedOn } from './decisions/checks/rollback-choice.ts';
 export { decide } from './decisions/decide.ts';
 export { migrationFor, stateIn } from './decisions/migration/preparing.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
@@ -63,6 +63,7 @@ export type * from './ports/site-port.ts';
 export type * from './ports/trust-port.ts';
 export type * from './ports/workload-port.ts';
 export type { BatchEntry, BatchRecord } from './records/batch.ts';
+export { digestSchema, incarnationSchema, refusalSchema } from './records/fields.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { type BarredBuilds, type ReleaseRecord, releaseSchema } from './records/release.ts';
@@ -80,7 +81,6 @@ export {
   type TargetRecord,
 } from './records/target.ts';
 export { type TransactionRecord, warningsSchema } from './records/transaction.ts';
-export { digestSchema, incarnationSchema, refusalSchema } from './records/words.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';
 export { type Stop, type StopKind, type StopRecord, WHOLE_FLEET } from './stops/record.ts';

@@ -17,7 +17,7 @@ export interface Happening {
 
 type Body = Readonly<Record<string, unknown>>;
 type Entries = readonly [HistoryEntryAnswer, ...HistoryEntryAnswer[]];
-type Told = Partial<Happening> & Pick<Happening, 'what' | 'outcome'>;
+type Summary = Partial<Happening> & Pick<Happening, 'what' | 'outcome'>;
 
 const objectIn = (value: unknown): Body => (typeof value === 'object' && value !== null ? (value as Body) : {});
 const bodyOf = (entry: HistoryEntryAnswer | undefined): Body => objectIn(entry?.body);
@@ -44,9 +44,9 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
     const { at, subject } = first;
     const who = OWNED.test(first.kind) ? whoStopped(first) : first.actor;
     const { reason, replica } = bodyOf(first);
-    const told = tell([first, ...rest]);
-    const what = replica === undefined ? told.what : `replica ${text(replica)}: ${told.what}`;
-    return [{ at, subject, who, why: text(reason), transaction: null, ...told, what }];
+    const summary = summarize([first, ...rest]);
+    const what = replica === undefined ? summary.what : `replica ${text(replica)}: ${summary.what}`;
+    return [{ at, subject, who, why: text(reason), transaction: null, ...summary, what }];
   });
   return folded(all);
 }
@@ -102,7 +102,7 @@ function isQuiet(entry: HistoryEntryAnswer): boolean {
   );
 }
 
-function tell(entries: Entries): Told {
+function summarize(entries: Entries): Summary {
   const [first] = entries;
   const body = bodyOf(first);
   const last = entries.at(-1) ?? first;
@@ -155,7 +155,7 @@ function tell(entries: Entries): Told {
   }
 }
 
-function regionOf(step: string, body: Body): Told {
+function regionOf(step: string, body: Body): Summary {
   const machine = text(body['machine']);
   const loss = objectIn(body['loss']);
   const timeAt = (atMs: unknown): string => new Date(Number(atMs)).toISOString().slice(11, 23);
@@ -201,7 +201,7 @@ const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arr
 /** Outcomes that name the commit which keeps serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
-function transactionOf(entries: Entries): Told {
+function transactionOf(entries: Entries): Summary {
   const { request, cause, afterRestore, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
   const kind = text(objectIn(request)['kind']) || 'restart';
@@ -228,7 +228,7 @@ function transactionOf(entries: Entries): Told {
 }
 
 /** A retried run has an entry for each attempt. */
-function jobOf(entries: Entries): Told {
+function jobOf(entries: Entries): Summary {
   const first = bodyOf(entries[0]);
   const ends = entries.filter(({ kind }) => kind === 'job.ended').map(bodyOf);
   const { outcome, durationMs, detail } = ends.at(-1) ?? {};

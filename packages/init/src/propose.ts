@@ -58,12 +58,12 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const hasScripts = commands.some(({ service, language }) => language === null || isShellName(service.interpreter));
   const variables = [...readVariables(facts, hasScripts), ...usuallyRead(launch)];
   const health = withHost(facts, settings, healthOf(facts, settings, wishes));
-  const told = health.value.kind === 'idunn';
-  const contract = told ? guessContract(facts) : null;
+  const usesSdk = health.value.kind === 'idunn';
+  const contract = usesSdk ? guessContract(facts) : null;
   const kept = contract ?? storesOf(facts, settings, variables, target);
   const known = { stores: wishes.stores.length > 0 ? wishes.stores : kept.stores, scratch: settings.scratch };
   const { stores, scratch, ...written } =
-    told || wishes.asItIs === true
+    usesSdk || wishes.asItIs === true
       ? { ...known, guesses: [] }
       : withWrittenDirectories(facts, known, wishes.stores.length === 0);
   if (wishes.stores.length === 0) {
@@ -75,14 +75,14 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   }
   guesses.push(...written.guesses);
   // A program that embeds the workload package gets its port and state from that package.
-  const given = give(told ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
+  const given = give(usesSdk ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
   guesses.push(...given.guesses);
   const all = [...launch.variables, ...given.variables];
-  const port = told || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
+  const port = usesSdk || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || procfileEntry(facts, 'web') !== null;
   const reached = [...given.variables, ...(readsPort ? port : [])];
-  doubts.push(...given.doubts, ...(told ? [] : unreached(launch, reached, stores)));
+  doubts.push(...given.doubts, ...(usesSdk ? [] : unreached(launch, reached, stores)));
   guesses.push(...health.guesses);
   doubts.push(...health.doubts);
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0);

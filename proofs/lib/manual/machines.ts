@@ -5,7 +5,7 @@ import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { makeNamespace } from '../../../tests/e2e/lib/network.ts';
 import { makePackage, packed } from '../../../tests/e2e/lib/packages.ts';
 import { startPebble } from '../../../tests/e2e/lib/pebble.ts';
-import { makeSite } from '../../../tests/e2e/lib/region.ts';
+import { makeRegionFixture } from '../../../tests/e2e/lib/region.ts';
 import { bootServer, type Server } from '../../../tests/e2e/lib/server.ts';
 import { fencesOf, ROOT } from './blocks.ts';
 
@@ -55,7 +55,7 @@ export async function makeMachines(scope: Pick<Scope, 'after'>): Promise<Machine
   }
 
   async function site(names: readonly string[]): Promise<readonly Machine[]> {
-    const { hosts, minio } = await makeSite(scope, names);
+    const { hosts, minio } = await makeRegionFixture(scope, names);
     const variables = [`BUCKET=${minio.url}`, ...hosts.map(({ name, address }) => `${name.toUpperCase()}=${address}`)];
     for (const host of hosts) {
       await furnish(host, work, hosts.map(({ name, address }) => `${address} ${name}`).join('\n'));

@@ -2,7 +2,13 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RegionAnswer, RegionServiceAnswer } from '@idunn/client';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
-import { CREDENTIALS, type Host, makeSite, POWER_OFF, type Site } from '../../../tests/e2e/lib/region.ts';
+import {
+  CREDENTIALS,
+  type Host,
+  makeRegionFixture,
+  POWER_OFF,
+  type RegionFixture,
+} from '../../../tests/e2e/lib/region.ts';
 import { ghostlightBinding, makeRepositories } from '../../../tests/e2e/lib/set-up.ts';
 
 /** An example service: ghostlight embeds Idunn, almanac knows nothing of it. `path` takes and lists its writes. */
@@ -29,7 +35,7 @@ pause = "10s"
 const COMMIT = 'git add . && git -c user.name=proof -c user.email=proof@example.org commit -qm Deploy';
 
 /** A region of booted hosts, set up by the commands that a user types. */
-export interface RegionStage extends Site {
+export interface RegionStage extends RegionFixture {
   /** Deploys an example with `[region]` on the first host. */
   deploy(example: Example, warmCopies?: number): Promise<void>;
   /** Asks the hosts that are on, in turn, until one's view satisfies `holds`. */
@@ -47,7 +53,7 @@ export async function stageRegion(
   scope: Scope,
   { hosts: count, powerSwitch = false }: { readonly hosts: number; readonly powerSwitch?: boolean },
 ): Promise<RegionStage> {
-  const site = await makeSite(
+  const site = await makeRegionFixture(
     scope,
     Array.from({ length: count }, (_, index) => `web${index + 1}`),
   );
@@ -89,7 +95,7 @@ async function deploy(host: Host, { name }: Example, warmCopies: number): Promis
 }
 
 async function until(
-  site: Site,
+  site: RegionFixture,
   what: string,
   holds: (view: RegionAnswer) => boolean,
   withinMs = 120_000,

@@ -32,7 +32,7 @@ export interface Host extends Server {
 }
 
 /** Hosts on a private network without a way out, around one MinIO. Nothing of Idunn is set up on them. */
-export interface Site {
+export interface RegionFixture {
   readonly hosts: readonly Host[];
   readonly minio: Minio;
   /** Hosts that `POWER_OFF` was asked to turn off, in order. */
@@ -41,7 +41,7 @@ export interface Site {
 }
 
 /** `powerOff` of a host pulls the cable first: a machine without power closes no connection. */
-export async function makeSite(owner: Pick<Scope, 'after'>, names: readonly string[]): Promise<Site> {
+export async function makeRegionFixture(owner: Pick<Scope, 'after'>, names: readonly string[]): Promise<RegionFixture> {
   // A test runs its hooks in the order of their making, and the hosts must end before their disks.
   const ends = new AsyncDisposableStack();
   owner.after(() => ends.disposeAsync());

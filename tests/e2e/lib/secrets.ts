@@ -67,21 +67,23 @@ export const digestOf = (value: string): string => createHash('sha256').update(v
 export const freshValue = (): string => `v${randomBytes(18).toString('hex')}`;
 
 /** What the teller says that it has: its pid, and the digest of the value that came each way. */
-export type Told = { readonly pid: number } & Readonly<Record<'variable' | 'command' | 'slot' | 'directory', string>>;
+export type SecretReport = { readonly pid: number } & Readonly<
+  Record<'variable' | 'command' | 'slot' | 'directory', string>
+>;
 
 /** The target `teller`: an unmodified program that takes secrets in every way, and prints them all. */
-export interface Teller {
+export interface SecretService {
   /** The operator's own files: the secret `api-key`, and what the vault's command prints. */
   readonly sources: { readonly file: string; readonly vault: string };
   readonly binding: string;
   /** `null` while nothing answers. */
-  readonly told: () => Promise<Told | null>;
+  readonly told: () => Promise<SecretReport | null>;
   /** Ends the fleet and empties its runtime directory, as a reboot does. */
   wipeRuntime(): Promise<void>;
 }
 
 /** A gated one has state and is rehearsed; an overlapping one is probed by a command. */
-export async function addTeller(fleet: Fleet, start: 'gated' | 'overlapping'): Promise<Teller> {
+export async function addSecretService(fleet: Fleet, start: 'gated' | 'overlapping'): Promise<SecretService> {
   const gated = (text: string): string => (start === 'gated' ? text : '');
   const port = Number(new URL(fleet.url).port) + 18;
   const own = join(fleet.work, 'operator');
@@ -147,7 +149,7 @@ environment = { VAULT_TOKEN = { secret = "VAULT_TOKEN" } }
     },
     told: () =>
       fetch(`http://127.0.0.1:${port}`)
-        .then(async (answer) => (answer.ok ? ((await answer.json()) as Told) : null))
+        .then(async (answer) => (answer.ok ? ((await answer.json()) as SecretReport) : null))
         .catch(() => null),
   };
 }

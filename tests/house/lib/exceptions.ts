@@ -160,7 +160,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/runtime/activations/log-times.ts`, rule: 'write', because: 'notes when logs were written' },
   { path: `${drivers}/runtime/systemd/journal.ts`, rule: 'write', because: 'copies the journal to logs' },
   {
-    path: `${drivers}/system/user/door.ts`,
+    path: `${drivers}/system/user/state-access.ts`,
     rule: 'write',
     because: 'gives states to their users, and takes them back',
   },

@@ -11,8 +11,8 @@ import type { DiskWatch } from './incidents/disk-watch.ts';
 import type { IncidentTracker } from './incidents/incident-tracker.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
+import type { ForcedStops } from './life/forced-stops.ts';
 import type { ReleaseRegistry } from './life/release-registry.ts';
-import type { TakeOffs } from './life/take-offs.ts';
 import type { TargetMachines } from './machines/target-machines.ts';
 import type { StateQuestions } from './state/state-questions.ts';
 import type { TrustQuestions } from './trust/trust-questions.ts';
@@ -32,7 +32,7 @@ export interface EngineCore {
   /** Reads other targets for a transaction; `null` if it needs nothing from them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
-  readonly releases?: { readonly registry: ReleaseRegistry; readonly takeOffs: TakeOffs };
+  readonly releases?: { readonly registry: ReleaseRegistry; readonly forcedStops: ForcedStops };
   /** Without it, every target is on the engine's own machine. */
   readonly machines?: TargetMachines;
   /** If absent, trust rules are not checked. */

@@ -36,14 +36,14 @@ import { withdraw } from './intake/withdraw.ts';
 import { JobScheduler } from './jobs/job-scheduler.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
-import { ReleaseDesk } from './life/release-desk.ts';
+import { ReleaseCommands } from './life/release-commands.ts';
 import { TargetMachines } from './machines/target-machines.ts';
 import { MoveCoordinator } from './region/move-coordinator.ts';
 import { troubleReporter } from './region/region-troubles.ts';
 import { Collections } from './removal/collect.ts';
+import { ReplicaEjection } from './replicas/ejection.ts';
 import { ReplicaCoordinator } from './replicas/replica-coordinator.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
-import { Shunning } from './replicas/shunning.ts';
 import { RolloutControl } from './rollout/rollout-control.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site/site-watch.ts';
@@ -124,7 +124,7 @@ export function createEngine(
       request: ports.ids.fresh('req'),
     }),
     emit: (event) => {
-      for (const told of replicas.told(event)) for (const listener of listeners) listener(told);
+      for (const one of replicas.publicEvents(event)) for (const listener of listeners) listener(one);
       if (event.event === 'outcome') batches.changed(event.target);
       rollouts.tellQueued(event);
     },
@@ -139,7 +139,7 @@ export function createEngine(
       releases.turned(target);
       graph.turned(targetOf(target));
       // The observer's verdict may have arrived before the records were read.
-      shunning.look(targetOf(target));
+      ejection.look(targetOf(target));
     },
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
@@ -159,7 +159,7 @@ export function createEngine(
   };
 
   const replicas = new ReplicaCoordinator(core, { actors, actorOf, submit: (command) => api.submit(command) });
-  const releases: ReleaseDesk = new ReleaseDesk({
+  const releases: ReleaseCommands = new ReleaseCommands({
     core,
     actors,
     submit: (command) => api.submit(command),
@@ -191,8 +191,8 @@ export function createEngine(
       moves.changed(actor.target);
     }
   });
-  const shunning = new Shunning(core, (target) => replicas.actorsOf(target));
-  const subscriptions = new Subscriptions(core, { actors, replicas, routes, shunning, verdicts });
+  const ejection = new ReplicaEjection(core, (target) => replicas.actorsOf(target));
+  const subscriptions = new Subscriptions(core, { actors, replicas, routes, ejection, verdicts });
 
   /** The actor of a removed target stays idle, ready for the next deployment under its name. */
   const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;
@@ -201,7 +201,7 @@ export function createEngine(
     for (const { target } of there) wakeActor(core, actorOf(target), anew);
     verdicts.look();
     for (const { target } of anew ? there : []) routes.lookAt(actors.get(target));
-    if (anew) shunning.tellAgain();
+    if (anew) ejection.resend();
     if (anew) unrecorded.heard(machine).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
   }
 
@@ -263,7 +263,8 @@ export function createEngine(
       core.disks?.start();
       verdicts.start();
       batches.start();
-      for (const one of ports.otherMachines?.() ?? []) machineChanged(one, [], machines.named(one)?.isHeard ?? false);
+      for (const one of ports.otherMachines?.() ?? [])
+        machineChanged(one, [], machines.named(one)?.isResponsive ?? false);
       void unrecorded.start().catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     },
 
@@ -317,7 +318,7 @@ export function createEngine(
 
     incidents: () => core.incidents.all().map(underTarget),
 
-    untold: () => core.incidents.untold().flatMap((event) => replicas.told(event) as IncidentEvent[]),
+    untold: () => core.incidents.untold().flatMap((event) => replicas.publicEvents(event) as IncidentEvent[]),
 
     noteTold: (incident, state) => core.incidents.told(incident, state),
 

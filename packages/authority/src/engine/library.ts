@@ -23,13 +23,13 @@ export class Library {
   }
 
   /** A service's plan, if it is cached. */
-  planAtHand(digest: Digest): Plan | null {
+  currentPlan(digest: Digest): Plan | null {
     return ofService(this.#plans.get(digest) ?? null);
   }
 
   /** `null` also for the plan of a static release. */
   async plan(digest: Digest): Promise<Plan | null> {
-    return this.planAtHand(digest) ?? ofService(await this.anyPlan(digest));
+    return this.currentPlan(digest) ?? ofService(await this.anyPlan(digest));
   }
 
   async anyPlan(digest: Digest): Promise<AnyPlan | null> {
@@ -74,7 +74,7 @@ export class Library {
     const named = referencesIn(roots);
     let whole = true;
     for (const digest of named.plans) {
-      const plan = this.planAtHand(digest) ?? (await this.plan(digest));
+      const plan = this.currentPlan(digest) ?? (await this.plan(digest));
       if (plan === null) whole = false;
       else plans[digest] = plan;
     }

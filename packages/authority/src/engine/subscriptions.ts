@@ -5,14 +5,14 @@ import type { TargetActor } from './actor/actor.ts';
 import type { EngineCore } from './core.ts';
 import type { RouteWatch } from './incidents/route-watch.ts';
 import type { VerdictWatch } from './incidents/verdict-watch.ts';
+import type { ReplicaEjection } from './replicas/ejection.ts';
 import type { ReplicaCoordinator } from './replicas/replica-coordinator.ts';
-import type { Shunning } from './replicas/shunning.ts';
 
 interface Audience {
   readonly actors: ReadonlyMap<string, TargetActor>;
   readonly replicas: ReplicaCoordinator;
   readonly routes: RouteWatch;
-  readonly shunning: Shunning;
+  readonly ejection: ReplicaEjection;
   readonly verdicts: VerdictWatch;
 }
 
@@ -69,7 +69,7 @@ export class Subscriptions {
       for (const actor of replicas.actorsOf(target)) actor.wake();
       verdicts.heard(target);
       for (const actor of replicas.actorsOf(target).slice(1)) verdicts.heard(actor.target);
-      return this.#to.shunning.look(target);
+      return this.#to.ejection.look(target);
     }
     const { observerTarget } = this.#core.reader.options;
     if (observerTarget === null || observer !== this.#core.ports.observerFor(observerTarget)) {
@@ -86,7 +86,7 @@ export class Subscriptions {
     if (this.#core.stopped) return;
     const isLinked = event.kind === 'link' && event.state === 'up';
     if (isLinked || event.kind === 'certificates' || event.kind === 'faults') this.#to.routes.look();
-    if (isLinked) this.#to.shunning.tellAgain();
+    if (isLinked) this.#to.ejection.resend();
     for (const actor of this.#to.actors.values()) {
       if (event.kind === 'link' && machineFor(this.#core.ports, actor.target) !== machine) continue;
       if (isLinked) actor.linked();

@@ -1,8 +1,8 @@
 import { digestJson } from '@idunn/kernel';
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
+import { digestSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './fields.ts';
 import { upRequestSchema } from './up.ts';
-import { digestSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 export const BATCH_TARGET_LIMIT = 1_000;
 export const OPEN_BATCH_LIMIT = 64;

@@ -2,7 +2,7 @@ import { digestJson, isDigest } from '@idunn/kernel';
 import type { Expected } from '@idunn/readiness';
 import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 import { z } from 'zod';
-import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
+import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './fields.ts';
 
 const named = <T extends { readonly schema: string }>(schema: T['schema']) =>
   z.custom<T>((value) => typeof value === 'object' && value !== null && 'schema' in value && value.schema === schema);

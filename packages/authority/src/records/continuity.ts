@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { incarnationSchema, momentSchema, nameSchema, refusalSchema } from './words.ts';
+import { incarnationSchema, momentSchema, nameSchema, refusalSchema } from './fields.ts';
 
 /** How many charged attempts are remembered. This is enough to detect too many within an hour. */
 export const CHARGED_LIMIT = 6;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
+import { epochSchema, momentSchema, nameSchema } from './fields.ts';
 import { heldReceiptSchema } from './proof.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
-import { epochSchema, momentSchema, nameSchema } from './words.ts';
 
 /** The holder and the epoch in the lease row. */
 export const leasePositionSchema = z.strictObject({ epoch: epochSchema, activation: nameSchema.nullable() });

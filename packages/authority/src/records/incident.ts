@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { INCIDENT_CODES } from '../model/incident-code.ts';
-import { momentSchema, nameSchema } from './words.ts';
+import { momentSchema, nameSchema } from './fields.ts';
 
 /**
  * An incident that is open, or that has closed but whose closing has not reached every notifier. The record is then

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { momentSchema, nameSchema, requesterShape } from './words.ts';
+import { momentSchema, nameSchema, requesterShape } from './fields.ts';
 
 /** How many ended attempts are kept for each job. The history has all of them. */
 export const RECENT_LIMIT = 5;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, epochSchema, nameSchema, refusalSchema } from './words.ts';
+import { digestSchema, epochSchema, nameSchema, refusalSchema } from './fields.ts';
 
 const pathSchema = z.string().min(1).max(4_096);
 

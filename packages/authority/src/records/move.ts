@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { momentSchema, nameSchema } from './fields.ts';
 import { deployableSchema } from './replica.ts';
-import { momentSchema, nameSchema } from './words.ts';
 
 export const leaveRequestSchema = z.strictObject({ kind: z.literal('leave') });
 

@@ -1,10 +1,10 @@
 import { z } from 'zod';
+import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
 import { preconditionsSchema } from './preconditions.ts';
 import { restoreRequestSchema } from './restore.ts';
 import { steerRequestSchema } from './rollout.ts';
 import { scaleRequestSchema } from './scale.ts';
 import { rollbackRequestSchema, upRequestSchema } from './up.ts';
-import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** The durable receipt of one command (I12). Its generation is the state version at which it was accepted. */
 export const operationSchema = z.strictObject({

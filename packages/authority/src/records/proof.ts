@@ -1,6 +1,6 @@
 import { digestJson, envelopeSchema } from '@idunn/kernel';
 import { z } from 'zod';
-import { epochSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
+import { epochSchema, incarnationSchema, momentSchema, nameSchema } from './fields.ts';
 
 /** A Ready receipt as the daemon received it, bound to one launch and epoch. */
 export const heldReceiptSchema = z.strictObject({

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nameSchema } from './words.ts';
+import { nameSchema } from './fields.ts';
 
 /** Operation receipts that are kept for each target. */
 export const RECEIPT_LIMIT = 256;

@@ -1,6 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import { z } from 'zod';
-import { digestSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
+import { digestSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './fields.ts';
 
 /** The lifecycle of one build. It has no `target` field, so removing a target does not delete it. */
 export const releaseSchema = z.strictObject({

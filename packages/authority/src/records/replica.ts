@@ -6,7 +6,7 @@ import {
   windowsIdentitySchema,
 } from '@idunn/readiness';
 import { z } from 'zod';
-import { digestSchema, epochSchema, incarnationSchema, nameSchema } from './words.ts';
+import { digestSchema, epochSchema, incarnationSchema, nameSchema } from './fields.ts';
 
 const handleFields = {
   version: z.literal(1),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { epochSchema, nameSchema } from './words.ts';
+import { epochSchema, nameSchema } from './fields.ts';
 
 export const restoreRequestSchema = z.strictObject({ kind: z.literal('restore'), file: z.string().min(1).max(4_096) });
 

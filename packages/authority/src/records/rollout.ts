@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
+import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './fields.ts';
 
 /** Rollouts that are kept for each target. */
 export const ROLLOUT_LIMIT = 16;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, momentSchema, nameSchema, refusalSchema } from './words.ts';
+import { digestSchema, momentSchema, nameSchema, refusalSchema } from './fields.ts';
 
 /** A sealed release in a directory of its own, which is named after the transaction that made it. */
 const siteSchema = z.strictObject({

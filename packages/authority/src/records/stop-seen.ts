@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, momentSchema, nameSchema } from './words.ts';
+import { digestSchema, momentSchema, nameSchema } from './fields.ts';
 
 /** A freeze or hold as it was last seen. Any later difference is recorded in the history as a change. */
 export const stopSeenSchema = z.strictObject({

@@ -1,11 +1,11 @@
 import { z } from 'zod';
+import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
 import { cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
 import { ROLLOUT_LIMIT } from './rollout.ts';
 import { scaleSchema } from './scale.ts';
 import { flipSchema, type SiteFlip } from './site.ts';
-import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** How many commands may wait behind the running one, per target. */
 export const QUEUE_LIMIT = 16;

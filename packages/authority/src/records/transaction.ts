@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
+import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './fields.ts';
 import { handoverSchema } from './handover.ts';
 import { migrationSchema, migrationViewSchema } from './migration.ts';
 import { arriveRequestSchema, leaveRequestSchema } from './move.ts';
@@ -8,7 +9,6 @@ import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
 import { heldOutcomeSchema, replicateRequestSchema, scaleRequestSchema } from './scale.ts';
 import { flippingSchema, flipResultSchema, sealingSchema } from './site.ts';
 import { rollbackRequestSchema, upRequestSchema } from './up.ts';
-import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
 const candidate = { subject: deployableSchema, launch: launchSchema };

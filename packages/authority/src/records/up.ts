@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, nameSchema } from './words.ts';
+import { digestSchema, nameSchema } from './fields.ts';
 
 /** The one pair of contract documents that may break, by its digest. */
 const allowance = { allowBreaking: z.exactOptional(digestSchema) };

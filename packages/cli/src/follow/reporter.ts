@@ -193,13 +193,13 @@ const worthShowing = (progress: TransactionProgress, nowMs: number): Transaction
     : progress;
 
 /** Each decision of a rollout stays on the screen. */
-const isOfRollout = (told: Reported): boolean =>
-  told.kind === 'event' && told.event.event === 'progress' && told.event.step === 'rollout';
+const isOfRollout = (printed: Reported): boolean =>
+  printed.kind === 'event' && printed.event.event === 'progress' && printed.event.step === 'rollout';
 
 const header = ({ target, transaction }: TransactionProgress, style: Style): string =>
   `${style.bold(target)}  ${style.dim(transaction)}`;
 
 function newlyOver(before: TransactionProgress, after: TransactionProgress): ReturnType<typeof overPhases> {
-  const told = new Set(overPhases(before).map(({ line }) => line.phase));
-  return overPhases(after).filter(({ line }) => !told.has(line.phase));
+  const printed = new Set(overPhases(before).map(({ line }) => line.phase));
+  return overPhases(after).filter(({ line }) => !printed.has(line.phase));
 }

@@ -94,7 +94,7 @@ export async function withLadder(
       },
       say: (line) => printLines(environment.err, [line]),
     });
-    return told(environment, json, answered);
+    return printOutcome(environment, json, answered);
   } finally {
     log?.close();
   }
@@ -105,9 +105,9 @@ export const answer = async (
   environment: Environment,
   options: CommonOptions,
   work: () => Promise<Outcome<CommandOutput>>,
-): Promise<number> => told(environment, options.json ?? false, await work());
+): Promise<number> => printOutcome(environment, options.json ?? false, await work());
 
-function told(environment: Environment, json: boolean, answered: Outcome<CommandOutput>): number {
+function printOutcome(environment: Environment, json: boolean, answered: Outcome<CommandOutput>): number {
   if (!answered.ok) return refuse(environment, json, answered.refusal);
   const { lines, value, exit = 0 } = answered.value;
   if (json) printJson(environment, value);

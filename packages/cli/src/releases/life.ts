@@ -74,12 +74,12 @@ const isOnlySilence = ({ unseen }: LifeAnswer): boolean => unseen.length > 0 && 
 
 /** Retries until a daemon answers, at most until `untilMs`. */
 async function again<T>({ environment }: Context, untilMs: number, ask: () => Promise<Answer<T>>): Promise<Answer<T>> {
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     const answer = await ask();
     if (answer.ok || !/^(?:daemon-unreachable$|host-)/.test(answer.refusal.code)) return answer;
     const remedy = 'The next daemon finishes what was recorded. Run this command again to see that.';
     if (environment.nowMs() >= untilMs) return { ok: false, refusal: { ...answer.refusal, remedy } };
-    if (!isTold) environment.err.write('The daemon does not answer; waiting for the next one.\n');
+    if (!hasWarned) environment.err.write('The daemon does not answer; waiting for the next one.\n');
     await pause(environment, ASK_AGAIN_MS);
   }
 }

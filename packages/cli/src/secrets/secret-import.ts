@@ -73,8 +73,8 @@ async function readEnvFile(
 }
 
 function remedyFor({ format }: ImportOptions): string {
-  const mend = 'write the value itself into that line';
+  const fix = 'write the value itself into that line';
   if (format === 'kamal') return 'Let Kamal fill the values in: kamal secrets print, imported with --format docker.';
-  if (format !== undefined) return `Check that --format names the right tool, or ${mend}.`;
-  return `Say which tool the file is from with --format (${ENV_FORMATS.join(', ')}), or ${mend}, in single quotes.`;
+  if (format !== undefined) return `Check that --format names the right tool, or ${fix}.`;
+  return `Say which tool the file is from with --format (${ENV_FORMATS.join(', ')}), or ${fix}, in single quotes.`;
 }

@@ -15,7 +15,7 @@ import { table, widthOf } from '../render/table.ts';
 import { ago, besideSilence, plural, short, stageText, timeOf } from '../render/words.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { siteHead, siteLines } from './render-site.ts';
-import { isPollAmiss, maintenanceLines, pollLines } from './target-notes.ts';
+import { hasPollProblem, maintenanceLines, pollLines } from './target-notes.ts';
 
 /**
  * The human-readable fleet status: a heading, then each target with Expected, Present and Ready of each incarnation
@@ -128,7 +128,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
 /** The detail lines of a target. With `trouble`, only the lines that show a problem. */
 export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
   const { admitted, adoption, attended } = target;
-  const detail = (lines: string[], isAmiss = false): string[] => (shown === 'all' || isAmiss ? lines : []);
+  const detail = (lines: string[], hasProblem = false): string[] => (shown === 'all' || hasProblem ? lines : []);
   const certificates = target.route?.certificates ?? [];
   // A failing probe is normal for a program that is still starting.
   const hasBadProbe = attended.some(
@@ -141,7 +141,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
       : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
     ...downLines(target, nowMs),
     ...maintenanceLines(target, nowMs, style),
-    ...detail(pollLines(target, nowMs, style), isPollAmiss(target)),
+    ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
     ...detail(askedLines(target, nowMs)),
     ...detail(transactionLines(target, style)),
     ...stagedLines(target, style),

@@ -14,7 +14,7 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
   poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;
 
-export const isPollAmiss = (target: TargetStatus): boolean => target.poll?.state === 'failing' || isBehind(target);
+export const hasPollProblem = (target: TargetStatus): boolean => target.poll?.state === 'failing' || isBehind(target);
 
 export function pollLines(target: TargetStatus, nowMs: number, style: Style): string[] {
   if (target.poll === undefined) return [];

@@ -50,17 +50,17 @@ export class LiveWatch {
   async *follow(known: number | null, signal: AbortSignal): AsyncGenerator<LiveStep> {
     const { clock } = this.#parts;
     let toldAtMs = 0;
-    let told: number | null = null;
+    let lastSent: number | null = null;
     this.#readers += 1;
     this.#wake.abort();
     try {
       for (;;) {
         if (!this.#running) void this.#run();
-        if (told === null || told === this.#copy.version) await once(this.#readings, 'read', { signal });
+        if (lastSent === null || lastSent === this.#copy.version) await once(this.#readings, 'read', { signal });
         const { version } = this.#copy;
-        if (version === told && clock.monotonicMs() - toldAtMs < BEAT_MS) continue;
-        const messages = this.#copy.since(told ?? known, new Date(clock.wallMs()).toISOString());
-        told = version;
+        if (version === lastSent && clock.monotonicMs() - toldAtMs < BEAT_MS) continue;
+        const messages = this.#copy.since(lastSent ?? known, new Date(clock.wallMs()).toISOString());
+        lastSent = version;
         toldAtMs = clock.monotonicMs();
         yield { messages, version };
       }

@@ -46,9 +46,9 @@ export function composeTelemetry(
   async function openTraces(to: string): Promise<Traces> {
     checks.set('traces', { check: 'traces', verdict: 'note', detail: `none was sent to ${to} yet`, remedy: null });
     const { createTraces, otlpExporter } = await import('./traces.ts');
-    const told = (failure: string | null): void =>
+    const onResult = (failure: string | null): void =>
       note('traces', failure && `the last traces did not reach ${to}: ${failure}`, `${to} took the last traces`);
-    return createTraces(otlpExporter(to, token, told), {
+    return createTraces(otlpExporter(to, token, onResult), {
       'service.name': 'idunn',
       'service.version': ownInstallation().version,
       'idunn.fleet': fleet.last.fleet.id,

@@ -26,11 +26,11 @@ export interface Traces {
   stop(): Promise<void>;
 }
 
-/** `told` hears of each export: why it failed, or `null`. */
+/** `onResult` hears of each export: why it failed, or `null`. */
 export function otlpExporter(
   endpoint: string,
   token: () => Promise<string | null>,
-  told: (failure: string | null) => void,
+  onResult: (failure: string | null) => void,
 ): SpanExporter {
   const url = `${endpoint.replace(/(?:\/v1\/traces)?\/*$/, '')}/v1/traces`;
   let headers = {};
@@ -43,7 +43,7 @@ export function otlpExporter(
   return {
     export(spans, done) {
       const ended = (result: ExportResult): void => {
-        told(result.code === ExportResultCode.SUCCESS ? null : result.error?.message || 'it did not take them');
+        onResult(result.code === ExportResultCode.SUCCESS ? null : result.error?.message || 'it did not take them');
         done(result);
       };
       send(spans).then(ended, (error: Error) => ended({ code: ExportResultCode.FAILED, error }));

@@ -185,8 +185,8 @@ const later = (what: string): Outcome<never> =>
 
 /** An answer of the daemon: its refusal keeps its own words, under a code that this side knows. */
 export function outcomeOf<T>(answer: Answer<T>): Outcome<T> {
-  return answer.ok ? ok(answer.value) : refused(told(answer.refusal));
+  return answer.ok ? ok(answer.value) : refused(toRefusal(answer.refusal));
 }
 
-const told = ({ code, reason, remedy }: RefusalAnswer) =>
+const toRefusal = ({ code, reason, remedy }: RefusalAnswer) =>
   refusal('fleet-refused', `${code}: ${reason}`, { remedy, detail: { code } });

@@ -27,18 +27,18 @@ export async function followRollout(
     progress(last);
   };
   try {
-    for await (const told of client.events({ transaction, signal: gone.signal })) {
-      if (told.kind === 'lost') tell(`the daemon: ${told.refusal.reason}`);
+    for await (const received of client.events({ transaction, signal: gone.signal })) {
+      if (received.kind === 'lost') tell(`the daemon: ${received.refusal.reason}`);
       const result =
-        told.kind === 'snapshot'
-          ? told.transaction.result
-          : told.kind === 'event' && told.event.event === 'outcome'
-            ? told.event
+        received.kind === 'snapshot'
+          ? received.transaction.result
+          : received.kind === 'event' && received.event.event === 'outcome'
+            ? received.event
             : null;
       if (result !== null) return endOf(result);
-      if (told.kind !== 'event') continue;
-      if (told.event.event === 'phase' && told.event.tookMs === null) tell(told.event.phase);
-      if (told.event.event === 'wait' && told.event.wait !== null) tell(told.event.wait.what);
+      if (received.kind !== 'event') continue;
+      if (received.event.event === 'phase' && received.event.tookMs === null) tell(received.event.phase);
+      if (received.event.event === 'wait' && received.event.wait !== null) tell(received.event.wait.what);
     }
     return { kind: 'deadline', last };
   } finally {

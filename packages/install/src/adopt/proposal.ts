@@ -54,8 +54,8 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
   }
   const base = guessed.value;
   const variables = variablesOf(seen, base);
-  const told = [...base.args, ...variables.map(({ value }) => value)].map(textOf).join(' ');
-  const untold = base.health.kind === 'idunn' ? null : whatIsUntold(seen, told);
+  const configured = [...base.args, ...variables.map(({ value }) => value)].map(textOf).join(' ');
+  const untold = base.health.kind === 'idunn' ? null : whatIsUntold(seen, configured);
   if (untold !== null) return untold;
   // Drop the notes from `init` about these variables and about files to copy manually, because they are resolved here.
   const settled = [...variables, ...base.variables].map((one) => one.name).concat(facts.untracked);
@@ -86,13 +86,15 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
 
 const describe = ({ value, isSecret }: Variable): string => (isSecret === true ? 'a stored secret' : textOf(value));
 
-function whatIsUntold({ service, moved }: Seen, told: string): Answer<never> | null {
+function whatIsUntold({ service, moved }: Seen, configured: string): Answer<never> | null {
   const { name } = service.unit;
-  if (!told.includes('{endpoint-port}')) {
+  if (!configured.includes('{endpoint-port}')) {
     const reason = `No variable or argument of ${name} sets its port ${moved.listen.port}, and Idunn must choose it.`;
     return unsupported(reason, 'Let the program read PORT from its environment, and commit that.');
   }
-  const fixed = moved.stores.find(({ id }) => !told.includes(`{state-path:${id}}`) && !told.includes('{state-root}'));
+  const fixed = moved.stores.find(
+    ({ id }) => !configured.includes(`{state-path:${id}}`) && !configured.includes('{state-root}'),
+  );
   if (fixed === undefined) return null;
   const remedy = 'Let the program read that path from a variable, commit that, and set the variable in the unit.';
   return decline('adopt-state-fixed', `No variable or argument of ${name} names ${fixed.original}.`, remedy);

@@ -7,11 +7,11 @@ import { type Digest, digestJson } from '../digest.ts';
  * Fingerprints the installed files of the packages with these entry-point URLs, without reading the files. A different
  * fingerprint means that they were replaced. A package that was bundled into its dependents has no files of its own.
  */
-export const installedBuild = (doors: readonly string[]): Digest =>
+export const installedBuild = (entryPoints: readonly string[]): Digest =>
   digestJson([
     process.version,
-    ...doors
-      .map((door) => dirname(fileURLToPath(door)))
+    ...entryPoints
+      .map((entryPoint) => dirname(fileURLToPath(entryPoint)))
       .filter(existsSync)
       .flatMap(filesOf),
   ]);

@@ -6,21 +6,21 @@ const LOOK_MS = 1_000;
 
 /**
  * Polls whether a listening socket's file is still the original, because no event reports its deletion. A cleaner of
- * old files could otherwise leave a program running but unreachable. `mend` listens again, and is retried if it fails.
+ * old files could otherwise leave a program running but unreachable. `relisten` listens again, and is retried if it fails.
  * Call this right after listening. Returns a function that stops the polling.
  */
-export function keepSocket(path: string, timers: Timers, mend: () => Promise<void>): () => void {
+export function keepSocket(path: string, timers: Timers, relisten: () => Promise<void>): () => void {
   let own = fileAt(path);
   let ended = false;
   let cancel = timers.after(LOOK_MS, look);
 
   function look(): void {
-    void lookAndMend();
+    void checkSocket();
   }
 
-  async function lookAndMend(): Promise<void> {
+  async function checkSocket(): Promise<void> {
     if (own === null || fileAt(path) !== own) {
-      own = await mend().then(
+      own = await relisten().then(
         () => fileAt(path),
         () => null,
       );

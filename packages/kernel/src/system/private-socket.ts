@@ -26,11 +26,11 @@ export async function listenPrivately(
 ): Promise<PrivateServer> {
   const server = createServer(accept);
   await listen(server, path, audience);
-  const mend = async (): Promise<void> => {
+  const relisten = async (): Promise<void> => {
     server.close();
     await listen(server, path, audience);
   };
-  const leave = ON_WINDOWS ? null : keepSocket(path, timers, mend);
+  const leave = ON_WINDOWS ? null : keepSocket(path, timers, relisten);
   return {
     close() {
       leave?.();

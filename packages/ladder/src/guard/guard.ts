@@ -56,7 +56,12 @@ export interface Guard {
 
 export function createGuard({ registry, keys, auditing }: GuardOptions): Guard {
   /** Records the decision, then returns it. */
-  const told = async <T>(what: string, answer: Outcome<T>, target: string, detail: JsonObject): Promise<Outcome<T>> => {
+  const audited = async <T>(
+    what: string,
+    answer: Outcome<T>,
+    target: string,
+    detail: JsonObject,
+  ): Promise<Outcome<T>> => {
     const more: JsonObject = answer.ok
       ? detail
       : { ...detail, code: answer.refusal.code, reason: answer.refusal.reason, about: answer.refusal.detail ?? null };
@@ -72,7 +77,7 @@ export function createGuard({ registry, keys, auditing }: GuardOptions): Guard {
 
   const clearOne = (ref: TargetRef): Promise<Outcome<Clearance>> => {
     const answer = clear(registry, keys, ref);
-    return told('change', answer, answer.ok ? answer.value.slot.name : shown(ref).text, notesOf(answer));
+    return audited('change', answer, answer.ok ? answer.value.slot.name : shown(ref).text, notesOf(answer));
   };
 
   const notesOf = (answer: Outcome<Clearance>): JsonObject =>
@@ -108,14 +113,15 @@ export function createGuard({ registry, keys, auditing }: GuardOptions): Guard {
     })();
     const target = answer.ok ? answer.value.to.name : shown(to).text;
     const skipped = answer.ok ? { skipped: answer.value.skipped } : {};
-    return told(`move ${what} from ${shown(from).text}`, answer, target, skipped);
+    return audited(`move ${what} from ${shown(from).text}`, answer, target, skipped);
   };
 
   return {
     clear: clearOne,
     async clearAll(refs) {
       const refusal = refs.map((ref) => judge(registry, keys, ref)).find((answer) => !answer.ok);
-      if (refusal !== undefined) return told('change all', refusal, refs.map((ref) => shown(ref).text).join(', '), {});
+      if (refusal !== undefined)
+        return audited('change all', refusal, refs.map((ref) => shown(ref).text).join(', '), {});
       const clearances: Clearance[] = [];
       for (const ref of refs) {
         const answer = await clearOne(ref);

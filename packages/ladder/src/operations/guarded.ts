@@ -31,8 +31,8 @@ export async function guardedChange<T>(
     }),
   );
   const detail = outcome.ok ? {} : { code: outcome.refusal.code, reason: outcome.refusal.reason };
-  const told = await record(auditing, { ...line, outcome: outcome.ok ? 'done' : 'failed', detail });
-  return outcome.ok && !told.ok ? told : outcome;
+  const recorded = await record(auditing, { ...line, outcome: outcome.ok ? 'done' : 'failed', detail });
+  return outcome.ok && !recorded.ok ? recorded : outcome;
 }
 
 /** Wraps operations so that every change also checks its clearance at run time, whatever the driver does. */

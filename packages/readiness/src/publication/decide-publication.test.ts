@@ -26,7 +26,7 @@ const published = { kind: 'publish-expected', incarnation: key, expected } as co
 const activated = { kind: 'publish-activation', activation, observed } as const;
 
 /** A book of a few lines. */
-class Book implements PublicationView {
+class Publications implements PublicationView {
   readonly audience = audience;
   readonly records = new Map<IncarnationKey, IncarnationRecord>();
   readonly anchors = new Map<string, AnchorRecord>();
@@ -51,85 +51,91 @@ class Book implements PublicationView {
   }
 }
 
-const bookAfter = (...requests: readonly ObserverRequest[]): Book => {
-  const book = new Book();
-  for (const request of requests) assert.match(book.request(request), /^(anchor|incarnation)$/);
-  return book;
+const publicationsAfter = (...requests: readonly ObserverRequest[]): Publications => {
+  const publications = new Publications();
+  for (const request of requests) assert.match(publications.request(request), /^(anchor|incarnation)$/);
+  return publications;
 };
 
 test('I6: each request is harmless when it is repeated', () => {
-  const book = bookAfter(anchored, published, activated);
-  assert.equal(book.request(anchored), 'none');
-  assert.equal(book.request(published), 'none');
-  const before = book.incarnation(key);
-  book.request(activated);
-  assert.deepEqual(book.incarnation(key), before);
+  const publications = publicationsAfter(anchored, published, activated);
+  assert.equal(publications.request(anchored), 'none');
+  assert.equal(publications.request(published), 'none');
+  const before = publications.incarnation(key);
+  publications.request(activated);
+  assert.deepEqual(publications.incarnation(key), before);
   const demoted: ObserverRequest = { kind: 'demote', incarnation: key, activation: activation.activation };
-  assert.equal(book.request(demoted), 'incarnation');
-  assert.equal(book.request(demoted), 'none');
-  assert.equal(book.request({ kind: 'withdraw', incarnation: key }), 'incarnation');
-  assert.equal(book.request({ kind: 'withdraw', incarnation: key }), 'none');
+  assert.equal(publications.request(demoted), 'incarnation');
+  assert.equal(publications.request(demoted), 'none');
+  assert.equal(publications.request({ kind: 'withdraw', incarnation: key }), 'incarnation');
+  assert.equal(publications.request({ kind: 'withdraw', incarnation: key }), 'none');
 });
 
 test('I4: Expected is published under its own digest, for any machine of this fleet, with an enrolled signer', () => {
   const other = `ghostlight@${digestJson('another')}` as const;
-  assert.equal(bookAfter(anchored).request({ ...published, incarnation: other }), 'expected-key-mismatch');
+  assert.equal(publicationsAfter(anchored).request({ ...published, incarnation: other }), 'expected-key-mismatch');
   const publish = (expected: ReturnType<typeof sampleExpected>) =>
-    bookAfter(anchored).request({ kind: 'publish-expected', incarnation: incarnationKey(expected), expected });
+    publicationsAfter(anchored).request({ kind: 'publish-expected', incarnation: incarnationKey(expected), expected });
   assert.equal(publish(sampleExpected({ fleet: 'other' })), 'expected-foreign');
-  assert.equal(publish(sampleExpected({ machine: 'raven' })), bookAfter(anchored).request(published));
-  assert.equal(new Book().request(published), 'anchor-missing');
+  assert.equal(publish(sampleExpected({ machine: 'raven' })), publicationsAfter(anchored).request(published));
+  assert.equal(new Publications().request(published), 'anchor-missing');
   const strangers = sampleExpected({ signer: { keyId: foreignKey.keyId } });
   const unsigned = { kind: 'publish-expected', incarnation: incarnationKey(strangers), expected: strangers } as const;
-  assert.equal(bookAfter(anchored).request(unsigned), 'anchor-missing');
+  assert.equal(publicationsAfter(anchored).request(unsigned), 'anchor-missing');
 });
 
 test('I4: an anchor or activation that names a key under the id of another is refused', () => {
   const swapped = { keyId: signerKey.keyId, publicKey: publicKeyOf(foreignKey.privateKey) };
-  assert.equal(new Book().request({ ...anchored, keys: [swapped] }), 'anchor-malformed');
+  assert.equal(new Publications().request({ ...anchored, keys: [swapped] }), 'anchor-malformed');
   const odd: ObserverRequest = { ...activated, activation: { ...activation, publicKey: swapped.publicKey } };
-  assert.equal(bookAfter(anchored, published).request(odd), 'anchor-malformed');
+  assert.equal(publicationsAfter(anchored, published).request(odd), 'anchor-malformed');
 });
 
 test('I4: an activation is published only under an Expected that was', () => {
-  assert.equal(bookAfter(anchored).request(activated), 'expected-unknown');
+  assert.equal(publicationsAfter(anchored).request(activated), 'expected-unknown');
 });
 
 const demotion = (id: string) => ({ kind: 'demote', incarnation: key, activation: id }) as const;
 const launched = (id: string) => ({ ...activated, activation: { ...activation, activation: id } });
 
 test('I5: an activation that was demoted is never current again', () => {
-  const book = bookAfter(anchored, published, activated, demotion(activation.activation));
-  assert.equal(book.request(activated), 'activation-past');
+  const publications = publicationsAfter(anchored, published, activated, demotion(activation.activation));
+  assert.equal(publications.request(activated), 'activation-past');
 });
 
 test('I7: a candidate of the same build takes the place of the incumbent’s activation, and gives it back', () => {
-  const book = bookAfter(anchored, published, activated, launched('activation-2'));
-  assert.equal(book.request(demotion('activation-2')), 'incarnation');
-  assert.equal(book.request(activated), 'incarnation');
-  const record = book.incarnation(key);
+  const publications = publicationsAfter(anchored, published, activated, launched('activation-2'));
+  assert.equal(publications.request(demotion('activation-2')), 'incarnation');
+  assert.equal(publications.request(activated), 'incarnation');
+  const record = publications.incarnation(key);
   assert.deepEqual(livingActivations(record), [activation.activation]);
   assert.deepEqual(record?.spent, ['activation-2']);
 });
 
 test('I5: an activation that was replaced can be demoted for good, and then leaves the current one alone', () => {
-  const book = bookAfter(anchored, published, activated, launched('activation-2'), demotion(activation.activation));
-  assert.equal(book.incarnation(key)?.current?.activation.activation, 'activation-2');
-  assert.equal(book.request(activated), 'activation-past');
+  const publications = publicationsAfter(
+    anchored,
+    published,
+    activated,
+    launched('activation-2'),
+    demotion(activation.activation),
+  );
+  assert.equal(publications.incarnation(key)?.current?.activation.activation, 'activation-2');
+  assert.equal(publications.request(activated), 'activation-past');
 });
 
 test('what may return is bounded: the oldest are spent', () => {
   const many = Array.from({ length: MAX_REPLACED + 3 }, (_, index) => launched(`activation-${index + 2}`));
-  const record = bookAfter(anchored, published, activated, ...many).incarnation(key);
+  const record = publicationsAfter(anchored, published, activated, ...many).incarnation(key);
   assert.equal(record?.replaced.length, MAX_REPLACED);
   assert.deepEqual(record?.spent, ['activation-1', 'activation-2', 'activation-3']);
 });
 
 test('only the activation that is current can be demoted', () => {
   const demoted: ObserverRequest = { kind: 'demote', incarnation: key, activation: 'activation-0' };
-  const book = bookAfter(anchored, published, activated);
-  assert.equal(book.request(demoted), 'activation-not-current');
-  assert.equal(book.incarnation(key)?.current?.activation.activation, activation.activation);
+  const publications = publicationsAfter(anchored, published, activated);
+  assert.equal(publications.request(demoted), 'activation-not-current');
+  assert.equal(publications.incarnation(key)?.current?.activation.activation, activation.activation);
 });
 
 test('I7: whatever is asked about a candidate, the incumbent beside it keeps what it has', () => {
@@ -144,10 +150,10 @@ test('I7: whatever is asked about a candidate, the incumbent beside it keeps wha
   );
   fc.assert(
     fc.property(fc.array(request, { maxLength: 12 }), (requests) => {
-      const book = bookAfter(anchored, published, activated);
-      const incumbent = book.incarnation(key);
-      for (const one of requests) book.request(one);
-      assert.equal(book.incarnation(key), incumbent);
+      const publications = publicationsAfter(anchored, published, activated);
+      const incumbent = publications.incarnation(key);
+      for (const one of requests) publications.request(one);
+      assert.equal(publications.incarnation(key), incumbent);
     }),
   );
 });

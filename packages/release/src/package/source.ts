@@ -160,11 +160,11 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       const askedMs = clock.monotonicMs();
       const opened = await trusted(bound, repository, digest, signal);
       if (!opened.ok) return opened;
-      let told = 0;
+      let reported = 0;
       const fetched = await layers(repository, opened.value.held, signal, ({ doneBytes, totalBytes, movedBytes }) => {
         const tenths = Math.floor((10 * doneBytes) / totalBytes);
-        if (movedBytes === 0 || tenths === told) return;
-        told = tenths;
+        if (movedBytes === 0 || tenths === reported) return;
+        reported = tenths;
         progress({ step: 'package', text: `${tenths * 10} % of ${totalBytes} bytes from ${repository}` });
       });
       return fetched.ok ? ok(clock.monotonicMs() - askedMs) : fetched;

@@ -9,10 +9,10 @@ import { REGION_SCHEMA, type RegionState, type RouterIdentity } from './schema.t
 export class Membership {
   region: RouterRegion | null = null;
   readonly file: RegionFile;
-  readonly #ground: RegionContext;
+  readonly #context: RegionContext;
 
-  constructor(stateFile: string, ground: RegionContext) {
-    this.#ground = ground;
+  constructor(stateFile: string, context: RegionContext) {
+    this.#context = context;
     this.file = new RegionFile(stateFile, () => this.region?.state ?? null);
   }
 
@@ -23,7 +23,7 @@ export class Membership {
     if (read.value === null) return ok('restored');
     await this.#enter(read.value);
     const contracts = read.value.entries.flatMap(({ contract }) => contract ?? []);
-    await Promise.all(contracts.map((contract) => this.#ground.places.certificates.resume(contract)));
+    await Promise.all(contracts.map((contract) => this.#context.places.certificates.resume(contract)));
     return ok('restored');
   }
 
@@ -58,6 +58,6 @@ export class Membership {
 
   async #enter(state: RegionState): Promise<void> {
     const { RouterRegion } = await import('./region.ts');
-    this.region ??= new RouterRegion(this.#ground, state, () => void this.file.write());
+    this.region ??= new RouterRegion(this.#context, state, () => void this.file.write());
   }
 }

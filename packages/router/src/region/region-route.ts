@@ -26,7 +26,7 @@ export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> 
  */
 export class RegionRoute {
   route: LiveRoute;
-  readonly #ground: RouteContext;
+  readonly #context: RouteContext;
   readonly #peerAt: (address: string) => PeerRouter;
   #wanted: RouteContract | null = null;
   /** The last of the wanted contracts that could be served here. */
@@ -37,16 +37,16 @@ export class RegionRoute {
   #withdrawRetry: (() => void) | null = null;
   #ended = false;
 
-  constructor(service: string, ground: RouteContext, peerAt: (address: string) => PeerRouter) {
-    this.#ground = ground;
+  constructor(service: string, context: RouteContext, peerAt: (address: string) => PeerRouter) {
+    this.#context = context;
     this.#peerAt = peerAt;
-    this.route = ground.newRoute(service, service);
+    this.route = context.newRoute(service, service);
   }
 
   /** Why the route is not served here as the service's package specifies. */
   get problem(): Refusal | null {
     if (this.#refusal !== null || this.#contract === null) return this.#refusal;
-    const lacking = this.#ground.places.certificates.states(this.#contract).find((one) => one.expiresAtMs === null);
+    const lacking = this.#context.places.certificates.states(this.#contract).find((one) => one.expiresAtMs === null);
     if (lacking === undefined) return null;
     return refusal('route-certificate-awaited', `This machine has no certificate for ${lacking.names.join(', ')} yet.`);
   }
@@ -73,7 +73,7 @@ export class RegionRoute {
 
   /** Never fails. A contract that cannot be served becomes a `problem`, and is retried. */
   listen(retryMs: number = LIMITS.edgeRetryMs.first): Promise<void> {
-    const { turns, places, log, timers } = this.#ground;
+    const { turns, places, log, timers } = this.#context;
     const { route } = this;
     return turns.take(route.name, async () => {
       const wanted = this.#wanted;
@@ -101,7 +101,7 @@ export class RegionRoute {
 
   /** A route does not listen without its certificate, because a shared listener might present that one by default. */
   async #admit(wanted: RouteContract | null, route: LiveRoute): Promise<Refusal | null> {
-    const { places } = this.#ground;
+    const { places } = this.#context;
     const before = this.#contract;
     const isCurrent = (): boolean => !this.#ended && route === this.route;
     if (wanted !== null) {
@@ -124,11 +124,11 @@ export class RegionRoute {
     const inForce = route.contract;
     this.#contract = contract;
     route.edge = { ...this.#way, contract };
-    if (route.contract !== inForce) this.#ground.places.listeners.turn(placesOf(route.contract));
+    if (route.contract !== inForce) this.#context.places.listeners.turn(placesOf(route.contract));
   }
 
   #choose(): LiveRoute {
-    const { own, newRoute } = this.#ground;
+    const { own, newRoute } = this.#context;
     const { name, target } = this.route;
     const deployed = [...own.values()].filter((route) => route.target === target);
     const chosen = deployed.find(({ served }) => served !== null) ?? deployed[0];
@@ -142,7 +142,7 @@ export class RegionRoute {
   }
 
   #letGo(route: LiveRoute): void {
-    const { turns, places } = this.#ground;
+    const { turns, places } = this.#context;
     if (route.edge === null) return;
     route.edge = null;
     places.listeners.turn(placesOf(route.contract));

@@ -33,7 +33,7 @@ export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'cl
 /** The router as a member of a region: its table of homes, the routes that follow it, and the other routers. */
 export class RouterRegion {
   port: RegionPort | null = null;
-  readonly #ground: RegionContext;
+  readonly #context: RegionContext;
   readonly #changed: () => void;
   readonly #entries = new Map<string, TableEntry>();
   readonly #routes = new Map<string, RegionRoute>();
@@ -44,14 +44,14 @@ export class RouterRegion {
   #peers: readonly RegionPeer[];
 
   /** Requests follow the table at once, but nothing listens before `join`. `changed` is called when `state` changes. */
-  constructor(ground: RegionContext, state: RegionState, changed: () => void) {
-    this.#ground = ground;
+  constructor(context: RegionContext, state: RegionState, changed: () => void) {
+    this.#context = context;
     this.#changed = changed;
     this.#identity = state.identity;
-    this.#wire = new PeerWire(state.identity.key, ground.timers);
+    this.#wire = new PeerWire(state.identity.key, context.timers);
     this.#peers = state.peers;
     for (const entry of state.entries) this.#enter(entry);
-    ground.places.certificates.challenges.fromHome = (name) => this.#challengeFromHome(name);
+    context.places.certificates.challenges.fromHome = (name) => this.#challengeFromHome(name);
   }
 
   get state(): RegionState {
@@ -75,16 +75,16 @@ export class RouterRegion {
       void this.port?.close('after-answer');
       this.port = null;
       this.#identity = identity;
-      this.#wire = new PeerWire(identity.key, this.#ground.timers);
+      this.#wire = new PeerWire(identity.key, this.#context.timers);
       this.#changed();
     }
     const isNew = this.port === null;
     const port = (this.port ??= new RegionPort(address.value, this.#wire, {
-      ...this.#ground,
+      ...this.#context,
       hear: (services) => this.#hear(services),
       news: () => this.#news(),
       routeOf: (service) => this.#routes.get(service)?.route,
-      challengeOf: (name) => this.#ground.places.certificates.challenges.pending(name),
+      challengeOf: (name) => this.#context.places.certificates.challenges.pending(name),
     }));
     for (const peer of this.#peers) this.#routerAt(peer.address).exchange();
     await Promise.all([isNew ? port.listen() : null, this.review()]);
@@ -165,7 +165,7 @@ export class RouterRegion {
   }
 
   get #self(): Self {
-    return { member: this.#identity.member, run: this.#ground.clock.bootId };
+    return { member: this.#identity.member, run: this.#context.clock.bootId };
   }
 
   #news(): News {
@@ -179,8 +179,8 @@ export class RouterRegion {
       if (entry === null || (heard.home !== null && !privateAddress(heard.home.address).ok)) continue;
       const { service, stamp } = entry;
       this.#change(entry);
-      this.#ground.log.write('stamp-heard', { service, stamp, home: heard.home?.member ?? null });
-      this.#ground.emit({ kind: 'heard', service, stamp });
+      this.#context.log.write('stamp-heard', { service, stamp, home: heard.home?.member ?? null });
+      this.#context.emit({ kind: 'heard', service, stamp });
     }
   }
 
@@ -199,14 +199,14 @@ export class RouterRegion {
       this.#routes.delete(service);
       return known?.end();
     }
-    const route = known ?? new RegionRoute(service, this.#ground, (address) => this.#routerAt(address));
+    const route = known ?? new RegionRoute(service, this.#context, (address) => this.#routerAt(address));
     this.#routes.set(service, route);
     route.follow(entry, this.#self);
   }
 
   /** Whether this machine serves a target with that name outside the region. Such a target keeps its own route (F9). */
   #isLocal(service: string): boolean {
-    return [...this.#ground.own.values()].some(
+    return [...this.#context.own.values()].some(
       ({ target, served }) => target === service && served !== null && served.contract.inRegion !== true,
     );
   }
@@ -226,7 +226,7 @@ export class RouterRegion {
     const router =
       this.#routers.get(address) ??
       new PeerRouter(address, {
-        ...this.#ground,
+        ...this.#context,
         dial: (to, opening) => this.#wire.dial(to, opening),
         exchange: (to) => this.#exchange(to),
         isWanted: (to) =>

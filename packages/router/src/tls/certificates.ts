@@ -177,11 +177,11 @@ export class Certificates {
       return;
     }
     const read = await readPair(held.files);
-    const told = held.problem?.reason;
+    const reported = held.problem?.reason;
     held.problem = read.ok ? null : read.refusal;
     if (!read.ok) {
       this.#log.write(read.refusal.code, { reason: read.refusal.reason });
-      if (told !== read.refusal.reason) this.#changed('problem');
+      if (reported !== read.refusal.reason) this.#changed('problem');
       return;
     }
     // A route that returns to ACME finds its old file. An expired certificate must not replace a valid pair (I7).

@@ -1,7 +1,7 @@
 import type { Deployable } from '../../records/replica.ts';
 import { type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { passPromotionGate, passStartGate } from '../checks/graph.ts';
-import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
+import { heldBySomebody, unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { intendMigration } from '../migration/preparing.ts';
@@ -86,7 +86,9 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const { id } = state.launch;
   const plan = planOf(e, state.subject.plan);
   const apart =
-    standsAlone(plan) || (tx.migration !== undefined && state.phase === 'activation-issued') ? keptApart(e) : null;
+    standsAlone(plan) || (tx.migration !== undefined && state.phase === 'activation-issued')
+      ? unrecordedRefusal(e)
+      : null;
   const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
   if (held !== null) return held;

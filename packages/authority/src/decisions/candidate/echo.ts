@@ -15,7 +15,7 @@ interface Asked {
  * The nonce that this engine wrote after all `readers` started, or a fresh one. An older nonce proves nothing, because
  * a program may have copied the database when it started (I1).
  */
-function nonceAtHand(e: DeployEvidence, readers: readonly string[]): string {
+function currentNonce(e: DeployEvidence, readers: readonly string[]): string {
   const written = e.answers[nonceKey(readers)]?.effect;
   return written?.kind === 'write-nonce' ? written.nonce : e.fresh.nonce;
 }
@@ -31,7 +31,7 @@ export const NONCE_WAIT = 'the nonce beside the lease rows';
  * nothing (I7).
  */
 export function nonceWrite(e: DeployEvidence, { plan, readers }: Asked, holders: readonly Replica[]) {
-  const effect = { kind: 'write-nonce', plan, nonce: nonceAtHand(e, readers), readers } as const;
+  const effect = { kind: 'write-nonce', plan, nonce: currentNonce(e, readers), readers } as const;
   const answered = answerTo(e, effect);
   const held = answered !== undefined && answered.attempts >= NONCE_ATTEMPTS ? writersIn(answered) : [];
   const isTheirs = held.length > 0 && held.every((one) => holders.some(({ handle }) => isLockHolder(handle, one)));
@@ -48,7 +48,7 @@ function writersIn({ outcome }: Pick<EffectAnswer, 'outcome'>): readonly unknown
 
 /** Whether a process reads the nonce back through its own database connections. No reply counts as false (I10). */
 export function* echo(e: DeployEvidence, { plan, readers }: Asked, activation: string): Steps<boolean> {
-  const effect = { kind: 'echo', plan, activation, nonce: nonceAtHand(e, readers) } as const;
+  const effect = { kind: 'echo', plan, activation, nonce: currentNonce(e, readers) } as const;
   return (yield* bestEffort(e, effect, `the echo of ${activation}`, 1)) === true;
 }
 

@@ -5,7 +5,7 @@ import type { Deployable, Launch } from '../../records/replica.ts';
 import type { DeployState, TransactionRecord } from '../../records/transaction.ts';
 import { claimFor } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
-import { type Blocker, incumbentsOf, type LeaseAtHand, leaseAtHand } from '../checks/lease-at-hand.ts';
+import { type Blocker, checkLease, incumbentsOf, type LeaseCheck } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { endsFirst } from '../checks/strategy.ts';
 import { isRestart, passFreeze } from '../operator/freeze.ts';
@@ -104,12 +104,12 @@ export function* awaitRestart(at: CandidateContext): Steps {
   yield persist(tx.state, { target: { awaitedBy: tx.id } });
 }
 
-export type FreeLease = Extract<LeaseAtHand, { kind: 'free' }>;
+export type FreeLease = Extract<LeaseCheck, { kind: 'free' }>;
 
 /** The lease, once Idunn may move it; `null` for a target without state. */
 export function* awaitLease(at: CandidateContext): Fallible<FreeLease | null> {
   if (at.plan.state === null) return null;
-  const lease = leaseAtHand(at.tx, at.e, at.plan, at.launch.id);
+  const lease = checkLease(at.tx, at.e, at.plan, at.launch.id);
   if (lease.kind === 'free') return lease;
   return yield lease.kind === 'refused' ? fail(lease.why) : lookAgain(at, lease.what, lease);
 }

@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/release';
 import type { ActivationRecord } from '../../records/operation.ts';
 import type { Deployable, Launch, ObservedLaunch } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { judgeWord } from '../checks/judge-word.ts';
+import { judgePresence } from '../checks/judge-presence.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { isGated } from '../checks/strategy.ts';
@@ -136,7 +136,7 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const { process } = slotOf(e, launch.id);
   if (process.kind === 'absent') yield fail(exited(launch.id));
   if (process.kind === 'seen') yield* failOn(otherThanLaunched(e, subject, launch, process.value, alone));
-  const judged = judgeWord(e, plan, launch.id, { granted: null, alone, ...(alone ? { brought: launch } : {}) });
+  const judged = judgePresence(e, plan, launch.id, { granted: null, alone, ...(alone ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind !== 'silent') return { kind: 'warm', launch };
   // A missing presence proves nothing while the observer that would relay it is unreachable (I10).
@@ -148,7 +148,7 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const untilMs = earliest([at.untilMs, isLate ? null : muteAtMs]);
   // Poll, because no event reports that a program has replaced itself.
   const lookMs = e.now.monotonicMs + (alone ? LOOK_AGAIN_MS / 5 : LOOK_AGAIN_MS);
-  return yield wait(...firstWord(plan), { untilMs, wakeAtMs: earliest([lookMs, untilMs]) });
+  return yield wait(...firstPresence(plan), { untilMs, wakeAtMs: earliest([lookMs, untilMs]) });
 }
 
 /** Explains why a launch did not warm in time. */
@@ -164,7 +164,7 @@ export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string)
 }
 
 /** An attended program has no presence until its probe succeeds, so its wait names the probe. */
-const firstWord = ({ health }: Plan): [what: string, remedy: string] =>
+const firstPresence = ({ health }: Plan): [what: string, remedy: string] =>
   health.kind === 'attended'
     ? ['the first good reading of its probe', 'idunn status shows its last reading, idunn logs what it writes']
     : ['the first signed presence of the candidate, relayed by the observer', 'idunn logs shows what it does'];

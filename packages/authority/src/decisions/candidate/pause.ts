@@ -1,6 +1,6 @@
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
-import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { incumbentsOf } from '../checks/lease-check.ts';
 import { endsFirst } from '../checks/strategy.ts';
 import { bindingFile } from '../steps/deadline.ts';
 import { act, wait } from '../steps/decision.ts';

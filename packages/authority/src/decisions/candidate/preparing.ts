@@ -36,7 +36,7 @@ import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 
 /** How long a deployment of the admitted plan waits for evidence that the plan is still serving. */
-const UNCHANGED_WORD_MS = 5_000;
+const UNCHANGED_REPORT_MS = 5_000;
 /** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
 
@@ -141,7 +141,7 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
   }
   const status = standsAsAdmitted(e, admitted);
   if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
-  const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_WORD_MS : RESTART_SOON_MS);
+  const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_REPORT_MS : RESTART_SOON_MS);
   const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
   const restart = wait('the restart of what is admitted', 'it ends by itself', briefly);
   if (status === 'fallen' && e.target.restart !== null) yield { ...restart, untilMs };
@@ -187,8 +187,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const note = [compared, migration && forecast(migration), pause && pauseNote(pause)].filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
   const warnings = rehearsed?.ok === true ? rehearsed.value.warnings : undefined;
-  const told = { note: note || undefined, ...(pause && { pause }), ...(warnings && { warnings }) };
-  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs: foreignMs + drainedMs, ...told });
+  const notices = { note: note || undefined, ...(pause && { pause }), ...(warnings && { warnings }) };
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs: foreignMs + drainedMs, ...notices });
 }
 
 /** A rollback, a further replica and an arrival start a release that was sealed earlier (I2). */

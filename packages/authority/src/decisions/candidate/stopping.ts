@@ -1,6 +1,6 @@
 import type { Plan } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { heldApart, incumbentsOf, runsBeside, unprovableEnd, untakeable } from '../checks/lease-at-hand.ts';
+import { incumbentsOf, runsBeside, unprovableEnd, unrecordedBlocker, untakeable } from '../checks/lease-check.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
@@ -40,7 +40,7 @@ export function* prepareStop(at: CandidateContext): Fallible<Persist> {
   yield* tryRoute(at);
   yield* prepareLease(e, at.subject, at.untilMs);
   const lease = yield* awaitLease(at);
-  yield* blockedBy(at, runsBeside(e), heldApart(e));
+  yield* blockedBy(at, runsBeside(e), unrecordedBlocker(e));
   const freeze = yield* passFreeze(tx, e, 'activation-issued');
   yield* announce(at);
   yield* writeClaim(at, lease);

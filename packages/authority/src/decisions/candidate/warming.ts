@@ -3,20 +3,20 @@ import type { ObservedLaunch, Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isOlderThanClaim } from '../checks/claim.ts';
 import { passPromotionGate } from '../checks/graph.ts';
-import { judgeWord } from '../checks/judge-word.ts';
+import { judgePresence } from '../checks/judge-presence.ts';
 import {
-  heldApart,
   heldBySomebody,
   incumbentsOf,
-  keptApart,
   runsBeside,
   unprovableEnd,
+  unrecordedBlocker,
+  unrecordedRefusal,
   untakeable,
-} from '../checks/lease-at-hand.ts';
+} from '../checks/lease-check.ts';
 import { memberOf } from '../checks/member.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
-import { endsFirst, speaksLease } from '../checks/strategy.ts';
+import { checksLeaseRow, endsFirst } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
 import { announce } from '../region/announce.ts';
@@ -66,7 +66,7 @@ export function* prepareHandover(
   yield* awaitRestart(at);
   const lease = yield* awaitLease(at);
   // An unrecorded launch may keep its lease row in another place and would go on writing (I1).
-  if (lease !== null && isOlderThanClaim(e)) yield* blockedBy(at, runsBeside(e), heldApart(e));
+  if (lease !== null && isOlderThanClaim(e)) yield* blockedBy(at, runsBeside(e), unrecordedBlocker(e));
   const holder = reachableHolder(e, lease);
   yield* together([stageRoute(at), connectCandidate(at), writeNonce(at, holder), connectHolder(e, holder)]);
   yield* blockedBy(at, untakeable(tx, e, at.plan));
@@ -84,7 +84,7 @@ function lateness(at: Warming) {
   if (e.holder.issued && e.holder.found.kind === 'unknown' && e.holder.found.because !== 'not read') {
     return refusal('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
   }
-  const apart = isOlderThanClaim(e) ? keptApart(e) : null;
+  const apart = isOlderThanClaim(e) ? unrecordedRefusal(e) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? managerAway(at) ?? observerAway(e, id);
   if (held !== null) return held;
   if (e.rows.kind === 'absent') return refusal('lease-row-unreadable', 'The stores of the state carry no row.');
@@ -102,7 +102,7 @@ function* checkCandidate(at: Warming): Fallible {
   if (process.kind === 'absent') return yield fail(exited(launch.id));
   if (process.kind === 'unknown') return yield lookAgain(at, `the candidate cannot be seen: ${process.because}`);
   yield* failOn(otherThanLaunched(e, subject, launch, process.value, back));
-  const judged = judgeWord(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
+  const judged = judgePresence(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind !== 'silent') return;
   // A new engine has no connection yet to a candidate that reported to the previous engine (I6, I9).
@@ -114,7 +114,7 @@ function* checkCandidate(at: Warming): Fallible {
 function reachableHolder(e: DeployEvidence, lease: FreeLease | null): Replica | null {
   const named = incumbentsOf(e).find(({ document }) => document.activation === lease?.row.activation);
   if (named === undefined || isGone(e, named.document.activation)) return null;
-  return speaksLease(planOf(e, named.plan)) ? named : null;
+  return checksLeaseRow(planOf(e, named.plan)) ? named : null;
 }
 
 /** The proxy validates the new route before anything moves, so that an invalid route costs no outage. */
@@ -140,13 +140,13 @@ const askedToEcho = ({ subject, launch }: Warming, holder: Replica | null) => ({
 });
 
 function* writeNonce(at: Warming, holder: Replica | null): Fallible {
-  const write = speaksLease(at.plan) ? nonceWrite(at.e, askedToEcho(at, holder), incumbentsOf(at.e)) : null;
+  const write = checksLeaseRow(at.plan) ? nonceWrite(at.e, askedToEcho(at, holder), incumbentsOf(at.e)) : null;
   if (write !== null) yield* attempt(at.e, write, { what: NONCE_WAIT, untilMs: at.untilMs });
 }
 
 /** The activations that read the nonce back, which proves that they write to the database that Idunn fences. */
 function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly string[]> {
-  if (!speaksLease(at.plan)) return [];
+  if (!checksLeaseRow(at.plan)) return [];
   const asked = askedToEcho(at, holder);
   const heard = yield* together(asked.readers.map((id) => echo(at.e, asked, id)));
   return asked.readers.filter((_, index) => heard[index]);

@@ -53,12 +53,12 @@ function whyRefused(
     ...('allowBreaking' in request ? ['--allow-breaking names another pair.'] : []),
   ].join(' ');
   const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
-  const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
+  const fix = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
   // A revocation may have triggered the rollback, so the remedy gives the full command.
   const advice =
     request.kind === 'rollback'
       ? `To go back all the same: idunn rollback ${target} --to ${subject.release.slice(7, 19)}`
-      : `${mend}, or accept exactly this change: repeat the command with`;
+      : `${fix}, or accept exactly this change: repeat the command with`;
   return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
     detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
     remedy: `${advice} --allow-breaking ${pair}`,

@@ -43,7 +43,7 @@ export function whyNotPermitted({ barred }: Barred, build: Digest, purpose: Perm
   if (record === undefined || (record.state === 'retired' && purpose === 'restart')) return null;
   const code = record.state === 'revoked' ? 'release-revoked' : 'release-retired';
   const remedy = `Deploy another build, or allow this one again: ${admitCommand(build)}`;
-  return refusal(code, toldOf(record), { remedy });
+  return refusal(code, describeState(record), { remedy });
 }
 
 /** Building the same source again must not bring a revoked build back under another digest. */
@@ -52,7 +52,7 @@ export function whySourceRevoked({ barred }: Barred, { source }: AnyPlan): Refus
     one.state === 'revoked' && one.source.tree === source.tree && one.source.recipe === source.recipeDigest;
   const record = barred === undefined ? undefined : Object.values(barred).find(isSame);
   if (record === undefined) return null;
-  const reason = `Commit ${source.commit.slice(0, 12)} has the tree and recipe of a revoked build. ${toldOf(record)}`;
+  const reason = `Commit ${source.commit.slice(0, 12)} has the tree and recipe of a revoked build. ${describeState(record)}`;
   const remedy = `Commit the mend and deploy that, or take the revocation back: ${admitCommand(record.build)}`;
   return refusal('source-revoked', reason, { remedy });
 }
@@ -61,5 +61,5 @@ export const shortBuild = (build: Digest): string => build.slice('sha256:'.lengt
 
 const admitCommand = (build: Digest): string => `idunn release admit ${shortBuild(build)} --reason TEXT`;
 
-export const toldOf = ({ build, state, actor, reason }: ReleaseRecord): string =>
+export const describeState = ({ build, state, actor, reason }: ReleaseRecord): string =>
   `${actor} ${state} build ${shortBuild(build)}${reason === undefined ? '' : `: ${reason.replace(/\.$/, '')}`}.`;

@@ -7,7 +7,7 @@ import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
  * The successor's Ready receipt. An earlier receipt counts only while the observer is unreachable (I4). A receipt for
  * another activation never counts (I5).
  */
-export function receiptAtHand(e: DeployEvidence, handover: Handover): Correlation['ready'] {
+export function currentReceipt(e: DeployEvidence, handover: Handover): Correlation['ready'] {
   const { id } = handover.successor.launch;
   const { word } = slotOf(e, id);
   const said = word.kind === 'seen' && word.value.activation === id ? word.value.ready : null;

@@ -13,7 +13,8 @@ export interface RouteTrouble {
  * True if the route depends on the operator's proxy or firewall. Those send no change events, so the route must be
  * polled.
  */
-export const leansOnOthers = ({ proxy, firewall }: RouteContract): boolean => proxy !== undefined || firewall === true;
+export const needsProxyOrFirewall = ({ proxy, firewall }: RouteContract): boolean =>
+  proxy !== undefined || firewall === true;
 
 /** Problems with the proxy that carries a route, and with the route's firewall rule. */
 export function routeTroubles(contract: RouteContract, served: Evidence<RouteState>): readonly RouteTrouble[] {

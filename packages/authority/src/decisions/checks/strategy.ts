@@ -11,7 +11,7 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
 /** The program implements the lease protocol: it can relinquish the lease and echo a nonce. */
-export const speaksLease = (plan: Plan): boolean => plan.state?.lease === 'rows';
+export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'rows';
 
 /**
  * True if the epoch cannot fence: a store or a program checks no lease row, or the two plans keep their rows in

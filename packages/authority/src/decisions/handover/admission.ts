@@ -7,7 +7,7 @@ import { type Replica, replicaOf } from '../../records/replica.ts';
 import type { Admitted } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
-import { receiptAtHand } from '../checks/receipt.ts';
+import { currentReceipt } from '../checks/receipt.ts';
 import { withAdmission } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { withEarlierSchemas } from '../migration/cut.ts';
@@ -36,7 +36,7 @@ export function* recordPhases({ kind, e, state, handover, plan }: HandoverContex
     line('route-observed', plan.route !== null),
   ];
   // With the receipt recorded, the next engine can finish even if the observer is unreachable.
-  const proven = { ...handover, receipt: receiptAtHand(e, handover) };
+  const proven = { ...handover, receipt: currentReceipt(e, handover) };
   const foreignMs = ownActivationMs(e) + (kind === 'deployment' ? longestSettleMs(plan.launch.companions) : 0);
   yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs });
 }
@@ -123,7 +123,7 @@ function proofOf(
   replica: Replica,
 ): readonly ExtraWrite[] {
   const { activation } = replica.document;
-  const ready = receiptAtHand(e, handover);
+  const ready = currentReceipt(e, handover);
   if (ready === null || ready.epoch !== replica.epoch) return [];
   const value: ReadyProofRecord = {
     schema: 'idunn.ready-proof/v1',

@@ -3,7 +3,7 @@ import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
-import { handoverEndsFirst, speaksLease } from '../checks/strategy.ts';
+import { checksLeaseRow, handoverEndsFirst } from '../checks/strategy.ts';
 import { schemaAtGrant } from '../migration/cut.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
@@ -61,7 +61,8 @@ export function* stopPredecessors(h: HandoverContext): Fallible {
   const { predecessors, spent, move, successor } = h.handover;
   const holder = move?.from.activation ?? null;
   const writer = predecessor(h, holder);
-  if (writer !== undefined && speaksLease(planOf(h.e, writer.plan))) yield* relinquish(h, writer.document.activation);
+  if (writer !== undefined && checksLeaseRow(planOf(h.e, writer.plan)))
+    yield* relinquish(h, writer.document.activation);
   yield* letFinish(h);
   const named = new Set([...predecessors.map(({ document }) => document.activation), ...spent, holder]);
   yield* together([...named].flatMap((id) => (id === null || id === successor.launch.id ? [] : [stopTree(h, id)])));

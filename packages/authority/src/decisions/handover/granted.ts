@@ -1,9 +1,9 @@
 import { seen } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { exited } from '../candidate/launch.ts';
-import { judgeWord } from '../checks/judge-word.ts';
+import { judgePresence } from '../checks/judge-presence.ts';
 import { memberOf, routeNames } from '../checks/member.ts';
-import { receiptAtHand } from '../checks/receipt.ts';
+import { currentReceipt } from '../checks/receipt.ts';
 import { otherBinary } from '../checks/sealed.ts';
 import { type Wait, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
@@ -74,11 +74,11 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   const { e, handover } = h;
   const launch = currentLaunch(h);
   const back = handover.direction === 'back';
-  const judged = judgeWord(e, h.plan, launch.id, { granted: epoch, ...(back ? { brought: launch } : {}) });
+  const judged = judgePresence(e, h.plan, launch.id, { granted: epoch, ...(back ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind === 'active') return;
   // For a target without state, a receipt from before the observer disconnected is also proof.
-  if (judged.kind === 'silent' && epoch === null && receiptAtHand(e, handover)?.epoch === null) return;
+  if (judged.kind === 'silent' && epoch === null && currentReceipt(e, handover)?.epoch === null) return;
   const what = `${launch.id} to be active${epoch === null ? '' : ` under epoch ${epoch}`}`;
   if (back && epoch === null) {
     // No grant has opened the connection, and a rollback does not use the observer (I4).
@@ -89,7 +89,7 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
 
 /** Going forward needs the observer's Ready receipt for this activation and epoch. Going back does not (I4). */
 export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {
-  if (h.handover.direction === 'back' || receiptAtHand(h.e, h.handover)?.epoch === epoch) return;
+  if (h.handover.direction === 'back' || currentReceipt(h.e, h.handover)?.epoch === epoch) return;
   yield waitFor(h, 'the observer’s Ready receipt');
 }
 
@@ -121,8 +121,8 @@ function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf
   const { subject, launch } = handover.successor;
   const since = <K extends 'observe-route' | 'confirm'>(effect: EffectOf<K>): EffectResult<K> | null => {
     const answered = answerTo<K>(e, effect);
-    const isTold = answered !== undefined && answered.atMs > published.atMs && answered.attempts >= SEEN_OTHERWISE;
-    return isTold && answered.outcome.ok ? answered.outcome.value : null;
+    const isConfirmed = answered !== undefined && answered.atMs > published.atMs && answered.attempts >= SEEN_OTHERWISE;
+    return isConfirmed && answered.outcome.ok ? answered.outcome.value : null;
   };
   const observed = since<'observe-route'>({ kind: 'observe-route', route: '', path: null });
   const route = since<'confirm'>({ kind: 'confirm', plan: subject.plan, activation: launch.id })?.route ?? null;

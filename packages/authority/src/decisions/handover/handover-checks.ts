@@ -2,7 +2,7 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import type { PhaseDeadlines } from '@idunn/release';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
-import { keptApart } from '../checks/lease-at-hand.ts';
+import { unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { checkFiles } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
@@ -69,7 +69,7 @@ function missedDeadline({ e, handover, progress }: HandoverContext): keyof Phase
 /** Explains a missed deadline by how far the handover got. */
 function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   const { relaunches, spent } = h.handover;
-  const apart = besideNobody(h) === null ? null : keptApart(h.e);
+  const apart = besideNobody(h) === null ? null : unrecordedRefusal(h.e);
   if (apart !== null) return apart;
   if (relaunches > 0 && where.at !== 'granted') {
     // During a rollback Idunn stops a launch for any fault, so the launch may not have exited by itself (I10).

@@ -2,12 +2,12 @@ import type { Refusal } from '@idunn/kernel';
 import type { LeasePosition } from '../../records/handover.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
-import { heldApart, runsBeside } from '../checks/lease-at-hand.ts';
+import { runsBeside, unrecordedBlocker } from '../checks/lease-check.ts';
 import { checkFiles, recordWarning } from '../checks/release-files.ts';
-import { handoverEndsFirst, handoverStandsAlone, speaksLease, standsAlone } from '../checks/strategy.ts';
+import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
-import { firstWordUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { firstPresenceUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
@@ -37,7 +37,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   }
   if (checksFiles(h)) yield* awaitSealedFiles(h);
   // For a restart, the binding sets how long the program may take to send a presence.
-  const muteAtMs = h.kind === 'restart' ? null : firstWordUntilMs(tx, handover, e, plan);
+  const muteAtMs = h.kind === 'restart' ? null : firstPresenceUntilMs(tx, handover, e, plan);
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
   if (next.kind === 'spent') return relaunch(h);
   if (next.kind === 'advanced') {
@@ -46,7 +46,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   }
   const time = h.kind === 'return' ? {} : { foreignMs: ownStartMs(e, launch.id) };
   if (row === null) return persist(h.state, time);
-  const heard = speaksLease(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
+  const heard = checksLeaseRow(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
   const echoed = heard ? [...handover.echoed, launch.id].slice(-64) : handover.echoed;
   const epoch = Math.max(row.epoch, e.target.highestEpoch) + 1;
   const move = { from: row, to: { epoch, activation: launch.id } };
@@ -73,7 +73,7 @@ export function besideNobody({ e, plan, handover, untilMs }: HandoverContext): D
   const beside = runsBeside(e);
   if (beside === null) return null;
   const wakeAtMs = nextLookMs(e);
-  const { remedy, incident } = heldApart(e);
+  const { remedy, incident } = unrecordedBlocker(e);
   return wait(beside, remedy, { untilMs, wakeAtMs, incident });
 }
 

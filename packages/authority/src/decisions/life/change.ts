@@ -3,7 +3,7 @@ import type { AnyPlan } from '@idunn/release';
 import type { ReleaseCommand, ReleaseUse } from '../../engine/life/releases-api.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { type Requester, requesterIn } from '../../records/requester.ts';
-import { shortBuild, toldOf } from '../checks/permit.ts';
+import { describeState, shortBuild } from '../checks/permit.ts';
 
 /** The record that a build gets when it is sealed. */
 export const firstRecord = (build: Digest, plan: AnyPlan, by: Requester, at: Moment): ReleaseRecord => ({
@@ -41,7 +41,7 @@ export function changeLife(
   if (command.verb === 'retire') {
     const remedy = `To let it run again, admit it first: idunn release admit ${build} --reason TEXT`;
     return record.state === 'revoked'
-      ? refused(refusal('release-revoked', toldOf(record), { remedy }))
+      ? refused(refusal('release-revoked', describeState(record), { remedy }))
       : ok(to('retired'));
   }
   const serving = uses.filter(({ role }) => role === 'serves');

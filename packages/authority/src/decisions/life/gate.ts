@@ -1,7 +1,7 @@
 import { refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
-import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { incumbentsOf } from '../checks/lease-check.ts';
 import { isRevoked, type PermitContext, passPermit, whyNotPermitted, whySourceRevoked } from '../checks/permit.ts';
 import { type HandoverContext, mayAbort, mayBeTorn } from '../handover/progress.ts';
 import { abandon } from '../recovery/abandon.ts';
@@ -31,7 +31,7 @@ export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Dec
   if (state.phase === 'scaling') return endScaling(tx, e);
   if (!isPhase(state.phase) || !phaseRow(state.phase).cancellable) return null;
   const next = decideBy(permitted(tx, e));
-  if (next === undefined) return outlastTakeOff(tx, e);
+  if (next === undefined) return awaitForcedStop(tx, e);
   // A rollout does its own waiting, because it keeps its share and continues to judge it.
   if (next.kind === 'wait' && state.phase === 'warming' && isInStages(tx)) return null;
   return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
@@ -52,7 +52,7 @@ function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
  * Restarts the phase's clock while the incumbent is being taken off. Its drain may outlast the candidate's deadline,
  * which would leave nothing serving.
  */
-function outlastTakeOff(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+function awaitForcedStop(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, clock } = tx;
   const { awaitedBy, restart } = e.target;
   if (awaitedBy !== tx.id || restart === null) return null;

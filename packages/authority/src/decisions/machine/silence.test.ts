@@ -4,9 +4,9 @@ import { type MachineEvidence, UNNOTICED_MS } from '../../model/machine-evidence
 import { noContinuity } from '../../records/continuity.ts';
 import { evidence, HANDOVER, laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
-import { LONG_RUN_MS } from '../restart/bring-back.ts';
 import { decideContinuity } from '../restart/continuity.ts';
-import { deadlineMs, firstWordUntilMs, PLAN_DEADLINE_MS } from '../steps/deadline.ts';
+import { LONG_RUN_MS } from '../restart/restart-replica.ts';
+import { deadlineMs, firstPresenceUntilMs, PLAN_DEADLINE_MS } from '../steps/deadline.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { warming } from '../testing/before-fence.ts';
 import { dead } from '../testing/continuity.ts';
@@ -48,7 +48,7 @@ test('a boot of the daemon’s machine leaves a mute launch its limit, and a pro
   const now = { ...laterBy(LONG_RUN_MS), bootId: 'boot-2' };
   const machine = raven('attached');
   const passage = { ...HANDOVER.passage, launchedAt: NOW };
-  const untilMs = firstWordUntilMs(transaction(HANDOVER), passage, evidence({ machine, now }), NEW.plan);
+  const untilMs = firstPresenceUntilMs(transaction(HANDOVER), passage, evidence({ machine, now }), NEW.plan);
   assert.equal(untilMs, UNNOTICED_MS + NEW.plan.deadlines.warmingMs);
   const next = decideContinuity(dead({ machine, now, record: { ...noContinuity('app'), streak: 5 } }));
   assert.deepEqual(next.kind === 'persist' && [next.record.streak, next.begin !== null], [1, true]);

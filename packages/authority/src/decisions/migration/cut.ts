@@ -29,14 +29,14 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
   const leadsOn = migration !== null && (cut.from === cut.to || (migration.to !== cut.from && !stopsShort));
   const repeats = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
   if (leadsOn && !repeats) return null;
-  const reason = `Commit ${plan.source.commit.slice(0, 12)} is not started. ${whereabouts(cut, plan.state)}`;
+  const reason = `Commit ${plan.source.commit.slice(0, 12)} is not started. ${describeData(cut, plan.state)}`;
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
 }
 
 /** The row may lack the half-migrated mark. Then only the cut protects a half-migrated state and its backup. */
 export function whyNotForgotten({ cut, target }: TargetRecord): Refusal | null {
   if (cut?.whole !== false) return null;
-  const reason = `${target} is not removed, because Idunn would forget its migration. ${whereabouts(cut, null)}`;
+  const reason = `${target} is not removed, because Idunn would forget its migration. ${describeData(cut, null)}`;
   const remedy =
     `First run: idunn restore ${target} --from ${shellWord(cut.backup)} ; ` +
     `or, to give the state up: idunn remove ${target} --delete-state --no-backup`;
@@ -77,16 +77,16 @@ export function withEarlierSchemas({ migrated }: TargetRecord, plan: Plan): Pick
 /** The cause of a failure, with the locations of the state and its backup, and the commands to recover. */
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
-  reason: `${whereabouts(cut, state)} ${more} The cause: ${cause.reason}`,
+  reason: `${describeData(cut, state)} ${more} The cause: ${cause.reason}`,
   remedy: waysOn(target, cut),
 });
 
-export const told = (cut: OpenCut, { code, reason, remedy }: Refusal): OpenCut => ({
+export const withRefusal = (cut: OpenCut, { code, reason, remedy }: Refusal): OpenCut => ({
   ...cut,
   why: { code, reason, remedy },
 });
 
-function whereabouts({ whole, from, to, backup }: OpenCut, state: StateContract | null): string {
+function describeData({ whole, from, to, backup }: OpenCut, state: StateContract | null): string {
   const how = whole ? `has the schema ${to}` : `may be half migrated from ${from} to ${to}`;
   return `The state${state === null ? '' : ` in ${state.root}`} ${how}; ${backup} holds it as it was at the fence.`;
 }

@@ -3,7 +3,7 @@ import type { Migration } from '../../records/migration.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';
-import { fitsCut, givenUp, told } from './cut.ts';
+import { fitsCut, givenUp, withRefusal } from './cut.ts';
 
 /**
  * Decides what follows when the candidate fails on the migrated state. The backup is restored only if no client can
@@ -27,5 +27,5 @@ export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): 
   const lost = mayHaveServed ? 'A restore would drop what the candidate has written since. ' : '';
   const stuck = givenUp(why, cut, plan, `${lost}The candidate is started again and again.`);
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;
-  return persist({ ...state, stuck }, { result, cut: told(cut, stuck) });
+  return persist({ ...state, stuck }, { result, cut: withRefusal(cut, stuck) });
 }

@@ -21,7 +21,7 @@ export function* planMigration(
   plan: Plan,
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
-  const found = plan.transition === undefined ? null : yield* stateAtHand(tx, e, plan);
+  const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
@@ -41,12 +41,12 @@ export function migrationFor(
   target: TargetRecord,
   plan: Plan,
   written: FoundState | null,
-  isOnDuty: boolean,
+  isCurrent: boolean,
 ): Outcome<Migration | null> {
   const found = written ?? emptyState(plan);
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
-  const isNew = !isOnDuty || cut !== undefined;
+  const isNew = !isCurrent || cut !== undefined;
   // Only the cut records that the step which left the half-migrated mark may run again. The cut has no such record for
   // a mark that was already there.
   const mayRepeat = cut?.whole === false && cut.once !== true;
@@ -87,7 +87,7 @@ const layoutOf = ({ root, lease, stores }: StateContract): string =>
  * The schema in the lease rows, read where the last serving build keeps them. `null` for a state that was never
  * written.
  */
-function* stateAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
+function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const what = 'the schema in the lease rows';
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;

@@ -11,7 +11,7 @@ import type { MigrationAsks } from '../steps/effects.ts';
 import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { keepsSchema, partial, schemaAfterRun } from './choose.ts';
-import { fitsCut, givenUp, told } from './cut.ts';
+import { fitsCut, givenUp, withRefusal } from './cut.ts';
 import { finishMove, vacate } from './rows.ts';
 
 /** The single-use grant. The record binds it to source, release, schema, epoch and incarnation. */
@@ -149,5 +149,5 @@ function* giveUp(h: HandoverContext, why: Refusal, cut: OpenCut): Steps<Decision
   const { subject, launch } = h.handover.successor;
   if (plan.route !== null) yield* bestEffort(e, { kind: 'empty-route', plan: subject.plan }, 'an empty route');
   yield* unpublish(e, subject, launch);
-  return conclude(state, 'operator-required', resultAbout(subject, why), { cut: told(cut, why) });
+  return conclude(state, 'operator-required', resultAbout(subject, why), { cut: withRefusal(cut, why) });
 }

@@ -3,10 +3,10 @@ import { deployableOf } from '../../records/replica.ts';
 import { requesterIn } from '../../records/requester.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
-import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { incumbentsOf } from '../checks/lease-check.ts';
 import { admissionsToStore } from '../checks/retention.ts';
 import { swapOf } from '../handover/fence.ts';
-import { isTakeOff } from '../life/take-off.ts';
+import { isForcedStop } from '../life/forced-stop.ts';
 import { startArrival } from '../region/arrive.ts';
 import { stopToLeave } from '../region/leave.ts';
 import { endReplicasAbove } from '../replicas/scaling.ts';
@@ -24,7 +24,7 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
   if (!state.gone) {
     if (tx.request.kind !== 'leave') {
       // A revoked build must not serve while the other replicas drain.
-      if (isTakeOff(tx)) yield* stopEverything(tx, e);
+      if (isForcedStop(tx)) yield* stopEverything(tx, e);
       yield* endReplicasAbove(tx, e, 1);
       yield* stopEverything(tx, e);
       return persist({ ...state, gone: true });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
 import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
 import { answered, evidence, INCUMBENT, laterBy, OLD, TARGET, transaction } from '../../testing/samples.ts';
-import { untakeable } from '../checks/lease-at-hand.ts';
+import { untakeable } from '../checks/lease-check.ts';
 import { decide } from '../decide.ts';
 import { PLAN_DEADLINE_MS } from '../steps/deadline.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';

@@ -6,7 +6,7 @@ import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
-import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
+import { incumbentsOf, unprovableEnd } from '../checks/lease-check.ts';
 import { checkServingFiles } from '../checks/release-files.ts';
 import { unpublish } from '../recovery/clearing.ts';
 import { acceptState } from '../state/steps.ts';
@@ -26,12 +26,17 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
-  const duty = onDuty(e.target);
-  const asked = { restore: tx.id, plan: digest, file, ...(duty?.plan === digest ? ({ restarts: true } as const) : {}) };
+  const current = onDuty(e.target);
+  const asked = {
+    restore: tx.id,
+    plan: digest,
+    file,
+    ...(current?.plan === digest ? ({ restarts: true } as const) : {}),
+  };
   const backup = yield* attempt(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
   // Do not stop the service if its release could not start again.
-  if (duty?.plan === digest && !isGone(e, duty.document.activation)) {
-    const files = yield* checkServingFiles(e, duty, plan, tx.id);
+  if (current?.plan === digest && !isGone(e, current.document.activation)) {
+    const files = yield* checkServingFiles(e, current, plan, tx.id);
     if (!files.ok) yield fail(files.refusal);
   }
   const taking = yield* takeToStop(tx, e);
@@ -117,12 +122,12 @@ export function* replaceState(
   if (outcome.ok) {
     const known = yield* acceptState(e, planOf(e, plan));
     const dropped = yield* dropMigrated(e, plan);
-    const duty = onDuty({ ...e.target, ...dropped });
+    const current = onDuty({ ...e.target, ...dropped });
     const { keptIn } = outcome.value;
     const kept = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
     const extra = [{ kind: 'takeover', id: tx.target, value: null }] as const;
     const entered = [{ phase: 'complete', ...kept }] as const;
-    return conclude({ phase: 'complete' }, 'done', resultAbout(duty, null), {
+    return conclude({ phase: 'complete' }, 'done', resultAbout(current, null), {
       entered,
       extra,
       target: { ...target, ...dropped, ...known },

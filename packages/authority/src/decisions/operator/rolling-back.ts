@@ -4,7 +4,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { passPermit } from '../checks/permit.ts';
 import { withCandidate } from '../checks/retention.ts';
-import { chooseRelease, whyStateMovedOn } from '../checks/way-back.ts';
+import { chooseRelease, whyStateMovedOn } from '../checks/rollback-choice.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, enter, wait } from '../steps/decision.ts';

@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/release';
 import type { LeasePosition } from '../../records/handover.ts';
 import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
+import { takeoverRemedy, unrecordedHolder } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { type ExtraWrite, wait } from '../steps/decision.ts';
@@ -21,7 +21,7 @@ export interface TakeoverContext {
 }
 
 /** An activation that blocks the target, and the epoch under which the lease row names it. */
-interface Stranger {
+interface UnrecordedProcess {
   readonly activation: string;
   readonly epoch: number | null;
 }
@@ -34,12 +34,12 @@ export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
   const { tx, e, plan, confirm } = at;
   if (plan.state !== null && e.rows.kind === 'unknown') yield unread(at, 'lease-row-unreadable', e.rows.because);
   const row = plan.state === null ? null : agreedPosition(e.rows);
-  const strangers = strangersOf(e, row);
+  const strangers = unrecordedProcesses(e, row);
   const effect = { kind: 'end-process', activation: confirm, handle: null, graceMs: plan.deadlines.stopMs } as const;
   const stopped = answerTo(e, effect)?.outcome;
   // Only proof that every process is gone completes the takeover (I1, I10).
   if (stopped?.ok !== true || stopped.value.kind !== 'gone') {
-    if (strangers.some(({ activation }) => activation === confirm)) yield* stopStranger(at, effect);
+    if (strangers.some(({ activation }) => activation === confirm)) yield* stopUnrecorded(at, effect);
     else if (e.others.kind === 'unknown') yield unread(at, 'evidence-unknown', e.others.because);
     else yield fail(whyNotConfirmed(at, strangers));
   }
@@ -49,17 +49,17 @@ export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
   return { kind: 'set-aside', id: confirm, value: { schema: 'idunn.set-aside/v1', ...about } };
 }
 
-function strangersOf(e: DeployEvidence, row: LeasePosition | null): readonly Stranger[] {
+function unrecordedProcesses(e: DeployEvidence, row: LeasePosition | null): readonly UnrecordedProcess[] {
   const running = e.others.kind === 'seen' ? e.others.value.map(({ activation }) => ({ activation, epoch: null })) : [];
-  if (row === null || row.activation === null || !isStranger(e, row)) return running;
+  if (row === null || row.activation === null || !isUnrecorded(e, row)) return running;
   return [{ activation: row.activation, epoch: row.epoch }, ...running];
 }
 
 /** A launch by the restart that owns the target does not count as unknown. */
-const isStranger = (e: DeployEvidence, row: LeasePosition): boolean =>
-  strangerHolds(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
+const isUnrecorded = (e: DeployEvidence, row: LeasePosition): boolean =>
+  unrecordedHolder(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
 
-function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: readonly Stranger[]): Refusal {
+function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: readonly UnrecordedProcess[]): Refusal {
   if (first === undefined) {
     return refusal('nothing-to-take-over', `No unrecorded activation blocks ${target}.`);
   }
@@ -67,7 +67,7 @@ function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: 
   const how =
     epoch === null ? `${activation} runs` : `The lease row of ${target} names ${activation} at epoch ${epoch}`;
   const why = refusal('takeover-not-confirmed', `${how}; "${confirm}" does not name it.`);
-  return { ...why, remedy: setAsideBy(target, activation) };
+  return { ...why, remedy: takeoverRemedy(target, activation) };
 }
 
 function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable' | 'evidence-unknown', why: string) {
@@ -77,7 +77,7 @@ function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable
   return wait(`${what}: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident });
 }
 
-function* stopStranger({ e, confirm, untilMs }: TakeoverContext, effect: EffectOf<'end-process'>): Fallible<never> {
+function* stopUnrecorded({ e, confirm, untilMs }: TakeoverContext, effect: EffectOf<'end-process'>): Fallible<never> {
   const answered = yield* ask(e, effect);
   const { outcome } = answered;
   const why = outcome.ok && outcome.value.kind === 'unknown' ? `: ${outcome.value.because}` : '';

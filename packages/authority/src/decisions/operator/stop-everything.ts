@@ -3,9 +3,9 @@ import { launchOf } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { neededBy } from '../checks/graph.ts';
-import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { incumbentsOf } from '../checks/lease-check.ts';
 import { endIsProvable } from '../checks/strategy.ts';
-import { isTakeOff } from '../life/take-off.ts';
+import { isForcedStop } from '../life/forced-stop.ts';
 import { awaitRequests, endProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, wait } from '../steps/decision.ts';
@@ -48,7 +48,7 @@ export function* stopEverything(
   const replicas = incumbentsOf(e);
   const routed = replicas.find(({ plan }) => planOf(e, plan).route !== null);
   const empty: EffectOf<'empty-route'> | null =
-    routed === undefined || (isTakeOff(tx) && servesAnotherBuild(e))
+    routed === undefined || (isForcedStop(tx) && servesAnotherBuild(e))
       ? null
       : { kind: 'empty-route', plan: routed.plan };
   const what = 'the proxy to empty the route';
@@ -61,7 +61,7 @@ export function* stopEverything(
     yield* endProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
   }
   // A take-off leaves running the candidate of a deployment that waits for the target.
-  if (!isTakeOff(tx)) yield* stopUnrecorded(e);
+  if (!isForcedStop(tx)) yield* stopUnrecorded(e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
 }
 

@@ -16,7 +16,7 @@ import { isExpired } from '../operator/withdrawing.ts';
 import { type Decision, enter, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
-import { abort, withAutopsy } from './failing.ts';
+import { abort, withDiagnostics } from './failing.ts';
 
 /** Abandons a handover. `fenced` is false only while nothing has moved and the incumbent can simply continue. */
 export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): Steps<Decision> {
@@ -31,7 +31,7 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
     const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
     return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
   }
-  const why = yield* withAutopsy(e, launch, cause);
+  const why = yield* withDiagnostics(e, launch, cause);
   const way = tx.migration === undefined ? 'return' : wayOut(h, tx.migration, why);
   if (way !== 'return') return way;
   // An arrival needs no operator: the next arrival repairs rows that differ.

@@ -37,7 +37,7 @@ export function* abort(
   cause: Refusal,
   outcome: StateOf<'aborting'>['outcome'] = 'aborted',
 ): Steps<Persist> {
-  const why = launch === null ? cause : yield* withAutopsy(e, launch, cause);
+  const why = launch === null ? cause : yield* withDiagnostics(e, launch, cause);
   const gone = launch === null;
   return enter({ phase: 'aborting', outcome, why, subject, launch, gone, withdraw }, { note: why.code });
 }
@@ -46,7 +46,7 @@ export function* abort(
  * Adds the candidate's last presence, probe and log lines to a refusal. This runs first, because the log is removed
  * with the activation. An unreadable log does not block the rollback (I7).
  */
-export function* withAutopsy(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
+export function* withDiagnostics(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
   const { word } = slotOf(e, launch.id);
   const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
   const effect = { kind: 'autopsy', ...about } as const;

@@ -1,7 +1,7 @@
 import type { Handover } from '../../records/handover.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isRestarting } from '../candidate/intent.ts';
-import { incumbentsOf, untakeable } from '../checks/lease-at-hand.ts';
+import { incumbentsOf, untakeable } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { type Decision, wait } from '../steps/decision.ts';

@@ -2,7 +2,7 @@ import { refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
-import { setAsideBy } from '../checks/lease-at-hand.ts';
+import { takeoverRemedy } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { handoverEndsFirst, standsAlone } from '../checks/strategy.ts';
 import { swapOf } from '../handover/fence.ts';
@@ -83,7 +83,7 @@ function* revokeLease(e: DeployEvidence, state: Returning, plan: Plan): Steps {
   const { epoch, activation } = row;
   // Idunn revokes only its own launches, because its records may be older than what runs (I1, I10).
   const isOurs = isCandidate(state, activation) || (e.holder.issued && e.holder.found.kind === 'absent');
-  if (!isOurs) return yield* leaveToStranger(e, state, activation);
+  if (!isOurs) return yield* leaveToUnrecorded(e, state, activation);
   // The next deployment can move rows that agree, but cannot finish a partial move (I1).
   if (isSuperseded(e, state.stuck) && agreedPosition(e.rows) !== null) return;
   const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
@@ -104,8 +104,8 @@ const isCandidate = ({ candidate }: Returning, activation: string): boolean =>
   activation === candidate.launch.id || candidate.spent.includes(activation);
 
 /** An unknown activation holds the lease. Idunn notifies the operator and waits, unless another command is queued. */
-function* leaveToStranger(e: DeployEvidence, state: Returning, activation: string): Steps {
-  const remedy = setAsideBy(e.target.target, activation);
+function* leaveToUnrecorded(e: DeployEvidence, state: Returning, activation: string): Steps {
+  const remedy = takeoverRemedy(e.target.target, activation);
   const why = { ...refusal('lease-row-unexpected', `Nothing is given back: the row names ${activation}.`), remedy };
   if (state.stuck === null) yield callOperator(state, null, why);
   if (isSuperseded(e, state.stuck)) return;

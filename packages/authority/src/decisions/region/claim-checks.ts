@@ -28,25 +28,25 @@ export function awayFromHome(tx: TransactionRecord, e: DeployEvidence): Decision
     const why = whyNotClaimed(tx.target, e.home, plan);
     return why === null ? null : giveUp(tx, e, why);
   }
-  const why = whyHindered(tx, e, plan);
+  const why = whyBlocked(tx, e, plan);
   if (why === null) return null;
   const untilMs = deadlineMs(tx, state.phase, plan);
   const isOver = catalogue[why.code].retry === 'final' || e.target.move !== undefined || isPast(e, untilMs);
   return isOver ? giveUp(tx, e, why) : waitForHome(e, why, untilMs);
 }
 
-function whyHindered(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null): Refusal | null {
+function whyBlocked(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null): Refusal | null {
   if (e.target.move !== undefined && tx.clock.frozenSince !== null) {
     return refusal('service-moving', `${tx.target} has to move, and ${tx.id} was frozen.`);
   }
   if (e.target.move !== undefined && isInStages(tx)) {
     return refusal('service-moving', `${tx.target} has to move, and ${tx.id} was in the stages of a rollout.`);
   }
-  const duty = onDuty(e.target);
-  const runsRegional = duty !== null && isRegional(e.plans[duty.plan]);
+  const current = onDuty(e.target);
+  const runsRegional = current !== null && isRegional(e.plans[current.plan]);
   const stops = tx.request.kind === 'down' || tx.request.kind === 'remove';
   // A service that is local to this machine may have the same name as one in the region.
-  if (stops && duty !== null && !runsRegional) return null;
+  if (stops && current !== null && !runsRegional) return null;
   // If this machine is in no region, a running regional service can still be stopped or replaced.
   return whyNotHome(tx.target, e.home, isRegional(plan) || (runsRegional && e.home !== undefined));
 }

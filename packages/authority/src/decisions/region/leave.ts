@@ -1,9 +1,9 @@
 import { joinedNames } from '@idunn/release';
 import type { Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
-import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { incumbentsOf } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { speaksLease } from '../checks/strategy.ts';
+import { checksLeaseRow } from '../checks/strategy.ts';
 import { swapOf } from '../handover/fence.ts';
 import { FINISH_MS } from '../handover/route-hold.ts';
 import { stopEverything } from '../operator/stop-everything.ts';
@@ -59,7 +59,7 @@ function* fenceByEpoch(tx: TransactionRecord, e: DeployEvidence, replica: Replic
   const row = agreedPosition(e.rows);
   const isAlone = e.others.kind === 'seen' && e.others.value.length === 0;
   if (row === null || !isAlone || !replica.echoed) return false;
-  if (!speaksLease(plan) || plan.state?.fence !== 'epoch-raised') return false;
+  if (!checksLeaseRow(plan) || plan.state?.fence !== 'epoch-raised') return false;
   if (row.activation !== activation) return row.activation === null;
   const move = { from: row, to: { epoch: row.epoch + 1, activation: null } };
   const swap = { ...swapOf(replica, plan, move), release: null };

@@ -52,7 +52,7 @@ export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, p
   const { highest } = scaleOf(e.target);
   const { admitted } = e.target;
   const { count } = scaleUnder(tx, e, plan);
-  const isOtherRoute = highest > 1 && admitted !== null && spokenBy(planOf(e, admitted.plan)) !== spokenBy(plan);
+  const isOtherRoute = highest > 1 && admitted !== null && protocolOf(planOf(e, admitted.plan)) !== protocolOf(plan);
   const why = isOtherRoute
     ? 'old and new replicas share a route, whose name and protocols would change'
     : whyNotReplicated(plan, Math.max(count, highest));
@@ -66,7 +66,7 @@ export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, p
   });
 }
 
-const spokenBy = ({ route }: Plan): string =>
+const protocolOf = ({ route }: Plan): string =>
   [route?.name, route?.protocol, route?.serviceProtocol, route?.proxyProtocol, route?.stripPrefix].join();
 
 /** `idunn scale`: the first replica stays as it is. */

@@ -138,6 +138,6 @@ function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor
 function whatRuns(e: DeployEvidence): string {
   const all = [{ replica: 1, record: e.target }, ...furtherOf(e)];
   const groups = Map.groupBy(all, ({ record }) => record?.admitted?.revision.slice(0, 12) ?? 'nothing');
-  const told = [...groups].map(([runs, list]) => `${runs} on ${list.map(({ replica }) => replica).join(', ')}`);
-  return `The replicas now run ${told.join('; ')}.`;
+  const phrases = [...groups].map(([runs, list]) => `${runs} on ${list.map(({ replica }) => replica).join(', ')}`);
+  return `The replicas now run ${phrases.join('; ')}.`;
 }

@@ -7,7 +7,7 @@ import { nextLookMs } from '../steps/deadline.ts';
 import { act, earliest } from '../steps/decision.ts';
 import { answerTo, NOT_READ } from '../steps/evidence.ts';
 import { retryAtMs } from '../steps/steps.ts';
-import { bringBack, restartDelayMs } from './bring-back.ts';
+import { restartDelayMs, restartReplica } from './restart-replica.ts';
 import { type ContinuityEvidence, lookAt, type Rest, type RestartSteps, saveRecord } from './restart-steps.ts';
 
 /** A companion that ran this long is restarted at once. Many workers exit on purpose every few minutes. */
@@ -16,7 +16,7 @@ export const COMPANION_LONG_RUN_MS = 60_000;
 type Standing = Pick<Rest, 'concerns' | 'wakeAtMs'>;
 const WELL: Standing = { concerns: [], wakeAtMs: null };
 
-const amiss = (detail: string, wakeAtMs: number): Standing => ({
+const unhealthy = (detail: string, wakeAtMs: number): Standing => ({
   concerns: [{ code: 'process-down', detail }],
   wakeAtMs,
 });
@@ -30,7 +30,7 @@ export function* keepCompanions(e: ContinuityEvidence, replica: Replica): Restar
   const { companions: runs = NOT_READ } = e;
   if (planned.length === 0) return WELL;
   if (runs === NOT_READ) yield { kind: 'look', at: 'companions' };
-  if (runs.kind === 'unknown') return amiss(`its further processes cannot be seen: ${runs.because}`, nextLookMs(e));
+  if (runs.kind === 'unknown') return unhealthy(`its further processes cannot be seen: ${runs.because}`, nextLookMs(e));
   const all: Standing[] = [];
   for (const companion of planned) {
     const run = runs.kind === 'seen' ? runs.value.find(({ name }) => name === companion.name) : undefined;
@@ -66,7 +66,7 @@ function* keep(
   if (onExit === 'restart-target') {
     // The cause is not `failed`: the main process still serves, so the handover replaces it while the router holds
     // requests.
-    return yield bringBack(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);
+    return yield restartReplica(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);
   }
   if (last === undefined || last.run < run.run) {
     const lasted = last === undefined || e.now.monotonicMs - dueMs(last) >= COMPANION_LONG_RUN_MS;
@@ -77,12 +77,12 @@ function* keep(
   }
   if (e.now.monotonicMs < dueMs(last)) {
     const pause = `${restartDelayMs(last.streak - 1) / 1_000} s`;
-    return amiss(`${inARow(last)}; it starts again after ${pause}`, dueMs(last));
+    return unhealthy(`${inARow(last)}; it starts again after ${pause}`, dueMs(last));
   }
   yield* lookAt(e, 'hold');
   if (e.hold.kind !== 'absent') {
     const hold = e.hold.kind === 'seen' ? stopNote('hold', e.hold.value) : 'a hold that cannot be read';
-    return amiss(`process ${name} ${last.how}; its restart waits on ${hold}`, nextLookMs(e));
+    return unhealthy(`process ${name} ${last.how}; its restart waits on ${hold}`, nextLookMs(e));
   }
   return yield* start(e, replica, name, run.run + 1);
 }
@@ -95,13 +95,13 @@ function* start(e: ContinuityEvidence, replica: Replica, name: string, run: numb
   if (answered === undefined || e.now.monotonicMs >= retryAtMs(answered)) return yield act(effect);
   const wakeAtMs = retryAtMs(answered);
   if (answered.outcome.ok) return { concerns: [], wakeAtMs };
-  return amiss(`process ${name} cannot be started: ${answered.outcome.refusal.reason}`, wakeAtMs);
+  return unhealthy(`process ${name} cannot be started: ${answered.outcome.refusal.reason}`, wakeAtMs);
 }
 
 /** Keeps the incident about repeated exits open between exits, until a run lasts long enough. */
 function flapping(e: ContinuityEvidence, last: CompanionEnd | undefined, runningMs: number): Standing {
   if (last === undefined || last.streak < 2 || runningMs >= COMPANION_LONG_RUN_MS) return WELL;
-  return amiss(`${inARow(last)}; it runs again`, e.now.monotonicMs + COMPANION_LONG_RUN_MS - runningMs);
+  return unhealthy(`${inARow(last)}; it runs again`, e.now.monotonicMs + COMPANION_LONG_RUN_MS - runningMs);
 }
 
 /**

@@ -15,9 +15,9 @@ import { earliest } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
 import { bootOf, can, NOT_READ } from '../steps/evidence.ts';
 import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
-import { bringBack, type Cause, leadOn, tooOften, withTooOften } from './bring-back.ts';
 import { keepCompanions } from './companions.ts';
 import { healthOf } from './health.ts';
+import { admitStranded, type Cause, restartReplica, tooOften, withTooOften } from './restart-replica.ts';
 import {
   type Concern,
   type ContinuityDecision,
@@ -51,7 +51,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   if (silent !== null) {
     // Idunn knows of a death only if it was reported before the machine went silent (I10).
     const isDue = e.process.kind === 'absent' && silent.standing === 'silent';
-    return isDue ? bringBack(e, replica, causeOf(e, replica)) : rest({ wait: awaitMachine(silent) });
+    return isDue ? restartReplica(e, replica, causeOf(e, replica)) : rest({ wait: awaitMachine(silent) });
   }
   if (e.process.kind === 'unknown' && e.process.because === 'not read') return { kind: 'look', at: 'process' };
   const away = whyNotClaimed(e.target.target, e.home, e.plan);
@@ -66,7 +66,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
         }),
       );
     case 'absent':
-      return bringBack(e, replica, causeOf(e, replica));
+      return restartReplica(e, replica, causeOf(e, replica));
     case 'seen':
       return unadmitted(e, replica) ?? alive(e, replica);
   }
@@ -123,7 +123,7 @@ function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision
   if (e.plan.route === null) return ledOn(e, replica);
   if (e.route === NOT_READ) return { kind: 'look', at: 'route' };
   if (routeNames(e.route, replica.document.activation)) return ledOn(e, replica);
-  if (e.route.kind !== 'unknown') return bringBack(e, replica, 'failed', 'is running, but no route leads to it');
+  if (e.route.kind !== 'unknown') return restartReplica(e, replica, 'failed', 'is running, but no route leads to it');
   const decision = alive(e, replica);
   if (decision.kind !== 'rest') return decision;
   return { ...decision, wakeAtMs: earliest([decision.wakeAtMs, e.now.monotonicMs + LOOK_AGAIN_MS]) };
@@ -133,8 +133,8 @@ function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision
 function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const decision = alive(e, replica);
   const isBusy = e.head !== null || e.target.draining.length > 0;
-  const isWell = decision.kind === 'rest' && !decision.concerns.some(({ code }) => AMISS.has(code));
-  return isWell && !isBusy && isVouched(e, replica) ? leadOn(e, replica) : decision;
+  const isWell = decision.kind === 'rest' && !decision.concerns.some(({ code }) => UNHEALTHY.has(code));
+  return isWell && !isBusy && isVouched(e, replica) ? admitStranded(e, replica) : decision;
 }
 
 /** True if the observer reports the replica as active with no disagreement, so its handover will not fail it. */
@@ -145,7 +145,7 @@ const isVouched = ({ word }: ContinuityEvidence, { document }: Replica): boolean
   word.value.disagreements.length === 0;
 
 /** Concerns which mean that a running process may not be serving. */
-const AMISS: ReadonlySet<Concern['code']> = new Set([
+const UNHEALTHY: ReadonlySet<Concern['code']> = new Set([
   'presence-lapsed',
   'lease-row-unexpected',
   'lease-row-unreadable',
@@ -153,7 +153,7 @@ const AMISS: ReadonlySet<Concern['code']> = new Set([
 
 function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const health = healthOf(e, replica);
-  if (health.kind === 'failed') return bringBack(e, replica, 'failed', health.detail);
+  if (health.kind === 'failed') return restartReplica(e, replica, 'failed', health.detail);
   const { done, value: companions } = keepCompanions(e, replica).next();
   if (done !== true) return companions;
   const often = tooOften(e);
@@ -172,11 +172,12 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
 /** For a running replica, continuity checks its lease, keeps the observer up to date and keeps a spare activation. */
 function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): RestartSteps<ContinuityDecision> {
   if (!isGoingOn(e.head) && e.plan.state !== null) yield* lookAt(e, 'rows');
-  const heir = goneHolder(e, replica);
-  if (heir !== null) return bringBack(e, replica, 'failed', `is running, but its lease went to ${heir}, which is gone`);
-  const amiss = leaseAmiss(e, replica);
-  if (amiss !== null) {
-    const { afterMs, ...concern } = amiss;
+  const lostHolder = goneHolder(e, replica);
+  if (lostHolder !== null)
+    return restartReplica(e, replica, 'failed', `is running, but its lease went to ${lostHolder}, which is gone`);
+  const problem = leaseProblem(e, replica);
+  if (problem !== null) {
+    const { afterMs, ...concern } = problem;
     const wakeAtMs = earliest([resting.wakeAtMs, e.now.monotonicMs + afterMs]);
     const concerned = rest({ concerns: [...resting.concerns, concern], wakeAtMs });
     if (concern.code === 'lease-row-unreadable') yield* whileResting(concerned, informObserver(e, replica));
@@ -228,7 +229,10 @@ function goneHolder({ rows, holder }: ContinuityEvidence, { document }: Replica)
  * The replica runs, but its lease row is unreadable or names another activation. Continuity only reports this (I1, I3,
  * I10).
  */
-function leaseAmiss(e: ContinuityEvidence, { document, incarnation }: Replica): (Concern & { afterMs: number }) | null {
+function leaseProblem(
+  e: ContinuityEvidence,
+  { document, incarnation }: Replica,
+): (Concern & { afterMs: number }) | null {
   if (e.plan.state === null || e.rows === NOT_READ) return null;
   if (e.rows.kind === 'unknown') {
     const detail = `${document.activation} of ${incarnation} runs, and its lease row cannot be read: ${e.rows.because}`;

@@ -1,6 +1,6 @@
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import { deployableOf, type Replica } from '../../records/replica.ts';
-import { strangerHolds } from '../checks/lease-at-hand.ts';
+import { unrecordedHolder } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import type { EffectOf } from '../steps/effects.ts';
@@ -50,7 +50,7 @@ const hasSecrets = ({ plan }: ContinuityEvidence): boolean => plan.launch.secret
  */
 function isUntouched(e: ContinuityEvidence): boolean {
   const row = agreedPosition(e.rows);
-  return e.plan.state === null || (row !== null && !namesSpare(e) && strangerHolds(e, row, false) === null);
+  return e.plan.state === null || (row !== null && !namesSpare(e) && unrecordedHolder(e, row, false) === null);
 }
 
 /** The spare that remains after a restart. A spare that the rows name was already launched and must be retired. */

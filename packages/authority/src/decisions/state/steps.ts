@@ -61,8 +61,8 @@ export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state
  */
 function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
   const { target } = e.target;
-  const duty = onDuty(e.target);
-  const used = (duty && planOf(e, duty.plan).state?.root) ?? root;
+  const current = onDuty(e.target);
+  const used = (current && planOf(e, current.plan).state?.root) ?? root;
   if (used === root) return null;
   const remedy = `Run idunn down ${target}, then this command again.`;
   return refusal('state-gone', `${target} runs on the state in ${used}, and the binding now names ${root}.`, {

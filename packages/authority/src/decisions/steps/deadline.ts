@@ -76,7 +76,7 @@ export function spanEndMs(tx: TransactionRecord, phase: Phase, plan: Plan | null
  * from an earlier boot has no deadline, because its process is gone. On another machine the process may have survived,
  * and gets the warming time again.
  */
-export function firstWordUntilMs(
+export function firstPresenceUntilMs(
   { clock }: TransactionRecord,
   { launchedAt }: Handover,
   e: DeployEvidence,

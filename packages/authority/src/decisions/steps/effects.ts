@@ -27,7 +27,7 @@ import type { Deployable } from '../../records/replica.ts';
 import type { Requester } from '../../records/requester.ts';
 
 /** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
-export interface Autopsy {
+export interface ExitDiagnostics {
   /** `null` if the exit is unknown or the process still runs. */
   readonly exit: Exit | null;
   readonly log: readonly string[];
@@ -188,7 +188,7 @@ export interface EffectShapes extends SiteEffectShapes {
   /** Deletes one part of a target that is down. `transaction` is the removal, whose own record stays. */
   erase: { asks: { part: TargetPart; transaction: string; by: Requester }; answers: 'erased' };
   'order-replica': { asks: { transaction: string; replica: number; order: ReplicaOrder }; answers: 'ordered' };
-  autopsy: { asks: { activation: string; word: Correlation | null; process?: string }; answers: Autopsy };
+  autopsy: { asks: { activation: string; word: Correlation | null; process?: string }; answers: ExitDiagnostics };
 }
 
 export type EffectKind = keyof EffectShapes;

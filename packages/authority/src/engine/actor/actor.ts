@@ -65,7 +65,7 @@ export class TargetActor {
   }
 
   /** A deployment is about to change the graph. */
-  get atDoor(): boolean {
+  get isReadyToLaunch(): boolean {
     return isReadyToLaunch(this.head);
   }
 
@@ -176,7 +176,7 @@ export class TargetActor {
         if (!this.#stale && isReadyToLaunch(this.head)) await this.restarts.turn();
         for (const run of this.#inOrder()) await this.#turn(run);
         if (!this.#stale) await this.restarts.turn();
-        const takingOff = this.#stale ? null : this.#core.releases?.takeOffs.turn(this);
+        const takingOff = this.#stale ? null : this.#core.releases?.forcedStops.turn(this);
         if (takingOff) await takingOff;
         this.#core.turned?.(this.target);
         this.#faults.clear();
@@ -192,8 +192,8 @@ export class TargetActor {
   #pause(fault: unknown): void {
     if (this.#core.stopped) return;
     this.#core.fault(fault, this.target);
-    const told = fault instanceof Error ? fault.message : String(fault);
-    this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', told);
+    const message = fault instanceof Error ? fault.message : String(fault);
+    this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', message);
     if (fault instanceof StoreFault && fault.code === 'store-full') {
       // Otherwise a command would keep showing its previous wait.
       const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
@@ -251,11 +251,11 @@ export class TargetActor {
   }
 
   async #turn(run: TransactionRun): Promise<void> {
-    const hearing = this.#core.machines?.of(this.target);
-    hearing?.watch();
+    const liveness = this.#core.machines?.of(this.target);
+    liveness?.watch();
     if (run.tx.ended) return;
     const isBusy = run.effects.busy || this.#waitsForContinuity(run);
-    if (isBusy && hearing?.isHeard === false) this.#wait(run, awaitMachine(hearing.evidence));
+    if (isBusy && liveness?.isResponsive === false) this.#wait(run, awaitMachine(liveness.evidence));
     if (isBusy || this.record === null) return;
     const { shown } = this.#firstWrites;
     const evidence = await gather(this.#core, run, this.record.value, shown, this.restarts.waits, this.runs);

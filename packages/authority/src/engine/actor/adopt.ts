@@ -34,7 +34,7 @@ export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): P
   for (const { actor } of found) {
     const machine = core.machines?.of(actor.target);
     if (!machine) actor.watchLaunches();
-    wakeActor(core, actor, machine?.isHeard === true);
+    wakeActor(core, actor, machine?.isResponsive === true);
   }
 }
 
@@ -69,8 +69,8 @@ async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<
 
 async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Replica): Promise<void> {
   const target = actor.record?.value;
-  const isOnDuty = target !== undefined && replica === onDuty(target);
-  const process = isOnDuty ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
+  const isCurrent = target !== undefined && replica === onDuty(target);
+  const process = isCurrent ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
   const { channel } = machineFor(ports, actor.target);
   // If the channel cannot be opened now, the deployment that needs it opens it later.
   if (process.kind === 'seen' && replica.epoch !== null) void channel.open(replica.handle).catch(() => undefined);

@@ -106,7 +106,7 @@ function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Per
     return { ...target, abortedRollout: `${tx.id} was aborted, ${state.why.code}: ${state.why.reason}` };
   }
   if (tx.state.phase !== 'queued' || state.phase !== 'planned') return target;
-  const { abortedRollout: _, addedFiles: _told, ...cleared } = target;
+  const { abortedRollout: _, addedFiles: _added, ...cleared } = target;
   return cleared;
 }
 

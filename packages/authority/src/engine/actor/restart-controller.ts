@@ -162,7 +162,7 @@ export class RestartController {
       // A transaction that owns the target moves its lease. Read the lease again once the target is free.
       if (target.takenBy !== null) this.forgetLease();
       if (!this.#loaded) this.load(await this.#core.journal.read('continuity', this.#host.target));
-      const plan = this.#core.library.planAtHand(replica.plan) ?? (await this.#core.library.plan(replica.plan));
+      const plan = this.#core.library.currentPlan(replica.plan) ?? (await this.#core.library.plan(replica.plan));
       if (plan === null) throw new Error(`the plan ${replica.plan} is not recorded`);
       const evidence = this.#evidence(target, replica, plan);
       const decision = this.#core.decideContinuity(evidence);
@@ -205,10 +205,10 @@ export class RestartController {
   #evidence(target: TargetRecord, replica: Replica, plan: Plan): ContinuityEvidence {
     const { ports } = this.#core;
     const { activation } = replica.document;
-    const hearing = this.#core.machines?.of(target.target);
+    const liveness = this.#core.machines?.of(target.target);
     return {
       now: moment(ports.clock),
-      machine: hearing?.evidence,
+      machine: liveness?.evidence,
       capabilities: capabilitiesFor(ports, target.target),
       home: ports.home?.standing(target.target),
       barred: this.#core.releases?.registry.barred,
@@ -217,7 +217,7 @@ export class RestartController {
       record: this.#record?.value ?? noContinuity(this.#host.target),
       plan,
       head: this.#host.head,
-      process: hearing?.isHeard !== false ? this.#process : this.#gone === activation ? absent : NOT_READ,
+      process: liveness?.isResponsive !== false ? this.#process : this.#gone === activation ? absent : NOT_READ,
       companions: this.#companions?.activation === activation ? this.#companions.runs : NOT_READ,
       presence: machineFor(ports, target.target).channel.presence(activation),
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
@@ -225,7 +225,7 @@ export class RestartController {
       ...this.#lease,
       route: this.#route,
       projected: this.#projected,
-      listened: this.#listened(replica, hearing?.evidence.attachedAtMs),
+      listened: this.#listened(replica, liveness?.evidence.attachedAtMs),
       answers: this.effects.answers,
       running: this.effects.running,
     };

@@ -15,9 +15,9 @@ export function standingOf(core: EngineCore, record: TargetRecord): TargetRecord
   const { ports, library, releases, machines } = core;
   if (cut || isStoppedByRestore(record) || isRevoked({ barred: releases?.registry.barred }, admitted.build))
     return null;
-  if (whyNotClaimed(target, ports.home?.standing(target), library.planAtHand(admitted.plan)) !== null) return null;
+  if (whyNotClaimed(target, ports.home?.standing(target), library.currentPlan(admitted.plan)) !== null) return null;
   const machine = machines?.of(target);
-  if (machine?.isHeard === false) return null;
+  if (machine?.isResponsive === false) return null;
   if (startedInBoot(admitted.handle, machine?.evidence.bootId ?? ports.clock.bootId)) return admitted;
   return capabilitiesFor(ports, target).survivesReboot ? admitted : null;
 }

@@ -61,7 +61,7 @@ class SteppedActor extends TargetActor {
 export class Stepper {
   readonly #journal: Journal;
   readonly #actor: SteppedActor;
-  readonly #told: EngineEvent[] = [];
+  readonly #events: EngineEvent[] = [];
   readonly #faults: unknown[] = [];
   readonly #core: EngineCore;
 
@@ -82,7 +82,7 @@ export class Stepper {
     };
     const journal = new Journal(ports.store);
     const fault = (one: unknown): void => void this.#faults.push(one);
-    const emit = (event: EngineEvent): void => void this.#told.push(event);
+    const emit = (event: EngineEvent): void => void this.#events.push(event);
     this.#journal = journal;
     this.#core = {
       ports,
@@ -182,6 +182,6 @@ export class Stepper {
       vigil: restarts.memory,
       due,
     };
-    return { memory, told: this.#told, faults: this.#faults };
+    return { memory, told: this.#events, faults: this.#faults };
   }
 }

@@ -194,13 +194,13 @@ export class BatchRunner implements BatchesApi {
       const transaction = receipt === null ? null : await journal.read('transaction', receipt.value.transaction);
       const seen = { record: record?.value ?? null, transaction: transaction?.value ?? null };
       const isNext = begun && receipt === null && batch.schedule === undefined;
-      const lastWord = isNext ? await this.#lastWord(target) : null;
+      const lastWord = isNext ? await this.#lastCommand(target) : null;
       return [target, { ...seen, ...(lastWord && { lastWord }), generation: record?.generation ?? 0 }] as const;
     };
     return new Map(await Promise.all(batch.entries.filter((entry) => isWatched(batch, entry)).map(read)));
   }
 
-  async #lastWord(target: string): Promise<EntryEvidence['lastWord']> {
+  async #lastCommand(target: string): Promise<EntryEvidence['lastWord']> {
     const { journal } = this.#core;
     // After a removal, only the receipts remain.
     const id =
@@ -221,12 +221,16 @@ export class BatchRunner implements BatchesApi {
 
   async #persist({ value: before, generation }: Held, batch: BatchRecord): Promise<void> {
     const { id, title, cancelled, endedAt, entries } = batch;
-    const told = (kind: string, by: Requester, body: { readonly outcome?: string }) =>
+    const historyEntry = (kind: string, by: Requester, body: { readonly outcome?: string }) =>
       askedEntry(by, { kind, subject: id, atMs: this.#core.ports.clock.wallMs(), body: { title, ...body } });
     const outcome = `${entries.filter(({ end }) => endedWell(end)).length} of ${entries.length} done`;
     const history = [
-      ...(cancelled !== undefined && before.cancelled === undefined ? [told('batch.cancelled', cancelled, {})] : []),
-      ...(endedAt !== undefined && before.endedAt === undefined ? [told('batch.ended', batch, { outcome })] : []),
+      ...(cancelled !== undefined && before.cancelled === undefined
+        ? [historyEntry('batch.cancelled', cancelled, {})]
+        : []),
+      ...(endedAt !== undefined && before.endedAt === undefined
+        ? [historyEntry('batch.ended', batch, { outcome })]
+        : []),
     ];
     const { kind } = await this.#core.journal.commit([put('batch', id, batch, generation)], history);
     if (kind !== 'committed') throw new StoreFault('store-write-failed', `${id}: ${kind}`);

@@ -78,8 +78,8 @@ export class EffectRunner {
       if (!(fault instanceof MachineSilent)) throw fault;
       // If the target waits for the silent machine, record no result (I10). The target is woken when the machine
       // reconnects.
-      const hearing = core.machines?.of(target)?.evidence;
-      const waits = hearing?.name === fault.machine && hearing.standing !== 'destroyed';
+      const liveness = core.machines?.of(target)?.evidence;
+      const waits = liveness?.name === fault.machine && liveness.standing !== 'destroyed';
       if (!waits) outcome = refused(refusal('agent-silent', `${fault.message}.`));
     }
     if (outcome?.ok === false && ports.fullDisk !== undefined) await core.disks?.look();

@@ -1,6 +1,6 @@
 import { moment } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import { isTakeOff } from '../../decisions/life/take-off.ts';
+import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import type { DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../../ports/capabilities.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
@@ -9,7 +9,7 @@ import { type EngineCore, readOn } from '../core.ts';
 import { readRollout } from '../rollout/rollout-ports.ts';
 import { readSite } from '../site/read-site.ts';
 import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
-import { planAtHand } from './readings.ts';
+import { currentPlan } from './readings.ts';
 
 /** How long a reading before the handover counts as fresh. */
 const FRESH_MS = 100;
@@ -25,15 +25,15 @@ export async function gather(
 ): Promise<DeployEvidence> {
   const { plans, incarnations } =
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
-  const plan = planAtHand(run, plans);
+  const plan = currentPlan(run, plans);
   const context = core.reader;
   const asked = core.graph?.evidence(run.tx, plan) ?? null;
   const graph = asked === null ? {} : { graph: await asked };
   const judging = core.trust?.evidence(run.tx) ?? null;
   const trust = judging === null ? null : await judging;
-  const hearing = core.machines?.of(target.target);
-  const machine = hearing?.evidence;
-  const kept = hearing?.isHeard === false ? NOTHING_READ : freshReadings(core, run, plan);
+  const liveness = core.machines?.of(target.target);
+  const machine = liveness?.evidence;
+  const kept = liveness?.isResponsive === false ? NOTHING_READ : freshReadings(core, run, plan);
   const readings = kept ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
@@ -44,8 +44,8 @@ export async function gather(
   const staged = readRollout(core, run.tx, target.queue, restartWaits);
   const rollout = staged === null ? null : { rollout: await staged };
   // In phase `planned`, a restart has no plan of its own.
-  const duty = run.tx.request.kind === 'restart' ? onDuty(target) : null;
-  const contract = (plan ?? (duty && plans[duty.plan]))?.state;
+  const current = run.tx.request.kind === 'restart' ? onDuty(target) : null;
+  const contract = (plan ?? (current && plans[current.plan]))?.state;
   const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
   const slots = words(context, run, target, readings);
   run.hear(slots);
@@ -60,11 +60,11 @@ export async function gather(
     ...graph,
     ...state,
     ...(trust === null ? null : { trust }),
-    ...(beside !== undefined && isTakeOff(beside.tx) ? { isTakingOff: true } : null),
+    ...(beside !== undefined && isForcedStop(beside.tx) ? { isTakingOff: true } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo: core.machines?.boundTo(target, plan?.machine) } : null),
     now: moment(core.ports.clock),
-    capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
+    capabilities: capabilitiesFor(core.ports, target.target, currentRoute(plan, plans)),
     home: core.ports.home?.standing(target.target),
     barred: core.releases?.registry.barred,
     fresh: core.fresh(),
@@ -79,7 +79,7 @@ export async function gather(
 }
 
 /** The incumbent and the candidate use the same route driver, because planning refuses a change of driver. */
-const routeAtHand = (plan: Plan | null, plans: DeployEvidence['plans']): Plan['route'] =>
+const currentRoute = (plan: Plan | null, plans: DeployEvidence['plans']): Plan['route'] =>
   plan?.route ?? Object.values(plans).find(({ route }) => route !== null)?.route ?? null;
 
 /** The run's cached readings. Before the handover they also expire after `FRESH_MS`. */

@@ -2,9 +2,9 @@ import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import { isOlderThanClaim } from '../../decisions/checks/claim.ts';
-import { incumbentsOf } from '../../decisions/checks/lease-at-hand.ts';
+import { incumbentsOf } from '../../decisions/checks/lease-check.ts';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
-import { isTakeOff } from '../../decisions/life/take-off.ts';
+import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { isRestart } from '../../decisions/operator/freeze.ts';
 import { isRegional } from '../../decisions/region/home.ts';
 import type { ContinuityEvidence } from '../../decisions/restart/restart-steps.ts';
@@ -53,7 +53,7 @@ export function readingsOf(
   if (phase === 'sealing' || phase === 'flipping') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping')
-    return { reads: isTakeOff(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
+    return { reads: isForcedStop(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
   // Reading the lease rows would block a migration that needs exclusive access to its database.
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);

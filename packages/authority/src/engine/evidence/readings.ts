@@ -27,7 +27,7 @@ const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean 
   launchIn(before)?.step === 'issued' && launchIn(next)?.step === 'minted';
 
 /** The plan named by the transaction's state or, in `planned`, the plan that was just compiled. */
-export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
+export function currentPlan(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
   const { state } = run.tx;
   if (state.phase === 'planned' && state.plan === undefined) {
     if (plannedSite(run.effects.answers) !== null) return null;

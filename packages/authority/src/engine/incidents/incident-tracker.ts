@@ -6,7 +6,7 @@ import type { EngineEvent, Incident, IncidentEvent } from '../api.ts';
 import { type Journal, put } from '../journal.ts';
 import { isoAt } from '../show.ts';
 import { StoreOutage } from '../store-outage.ts';
-import { eventOf, historyOf } from './incident-news.ts';
+import { eventOf, historyOf } from './incident-events.ts';
 
 /** A cause that ends within this time opens no incident. */
 const OPEN_AFTER_MS = 1_000;
@@ -44,12 +44,12 @@ export type IncidentSource =
   | 'links';
 
 /** One engine component's report about a target. */
-interface Said {
+interface ReportedCauses {
   readonly causes: Causes;
   /** Codes that the component cannot evaluate now. Their recorded incidents stay unchanged (I10). */
   readonly unsure: ReadonlySet<IncidentCode>;
 }
-const NOTHING: Said = { causes: new Map(), unsure: new Set() };
+const NOTHING: ReportedCauses = { causes: new Map(), unsure: new Set() };
 
 interface Kept {
   readonly record: IncidentRecord;
@@ -71,7 +71,7 @@ export class IncidentTracker {
   /** Closed incidents that not every notifier has acknowledged, by id. The id is also the record's key. */
   readonly #closed = new Map<string, Kept>();
   /** The causes that each engine component reports, by target. */
-  readonly #parts = new Map<string, Map<IncidentSource, Said>>();
+  readonly #parts = new Map<string, Map<IncidentSource, ReportedCauses>>();
   /** When a cause was first seen to differ from what is recorded, monotonic milliseconds. */
   readonly #since = new Map<string, { readonly atMs: number; readonly at: Moment }>();
   readonly #outage = new StoreOutage();
@@ -159,9 +159,9 @@ export class IncidentTracker {
   /** Starts or clears the debounce timer, depending on whether the reported cause and the open incident differ. */
   #compare(target: string, code: IncidentCode): void {
     const key = incidentKey(target, code);
-    const amiss = this.causes(target).has(code);
-    if (amiss === this.#open.has(key)) this.#since.delete(key);
-    else this.#differ(key, amiss ? OPEN_AFTER_MS : CLOSE_AFTER_MS);
+    const hasCause = this.causes(target).has(code);
+    if (hasCause === this.#open.has(key)) this.#since.delete(key);
+    else this.#differ(key, hasCause ? OPEN_AFTER_MS : CLOSE_AFTER_MS);
   }
 
   /** A target's current causes, including open incidents whose cause cannot be evaluated now. */

@@ -1,5 +1,5 @@
 import { certificateIncidents } from '../../decisions/checks/certificates.ts';
-import { leansOnOthers, ROUTE_TROUBLES, routeTroubles } from '../../decisions/checks/route-troubles.ts';
+import { needsProxyOrFirewall, ROUTE_TROUBLES, routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
@@ -77,9 +77,9 @@ export class RouteWatch {
     const { ports, library, incidents, machines } = this.#core;
     const admitted = record === null ? null : (record.value.admitted ?? servedSite(record.value));
     const contract = admitted === null ? null : ((await library.anyPlan(admitted.plan))?.route ?? null);
-    const isPolled = contract !== null && leansOnOthers(contract);
+    const isPolled = contract !== null && needsProxyOrFirewall(contract);
     // The engine calls `lookAt` again when the machine is back.
-    if (contract !== null && machines?.of(target)?.isHeard === false) return;
+    if (contract !== null && machines?.of(target)?.isResponsive === false) return;
     const { route } = machineFor(ports, target);
     const served =
       contract === null ? null : await route.read(contract.name).finally(() => this.#poll(actor, isPolled));

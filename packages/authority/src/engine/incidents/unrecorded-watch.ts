@@ -1,4 +1,4 @@
-import { setAsideBy } from '../../decisions/checks/lease-at-hand.ts';
+import { takeoverRemedy } from '../../decisions/checks/lease-check.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { describeLaunch, type RunningLaunch } from '../../ports/handle.ts';
@@ -76,7 +76,7 @@ export class UnrecordedWatch {
 
   async #read(target: string, isFirst: boolean): Promise<void> {
     const { ports, incidents, machines } = this.#core;
-    if (machines?.of(target)?.isHeard === false) return;
+    if (machines?.of(target)?.isResponsive === false) return;
     const running = await machineFor(ports, target).workload.running(target);
     // A failed read closes no incident (I10).
     if (running.kind !== 'seen') return;
@@ -91,7 +91,7 @@ export class UnrecordedWatch {
     if (strangers[0] !== undefined && !defers) {
       const { activation, pid } = strangers[0];
       // A takeover needs proof that the process ended, which a launch without a pid cannot give.
-      const remedy = pid === null ? `idunn down ${target} clears it` : setAsideBy(target, activation);
+      const remedy = pid === null ? `idunn down ${target} clears it` : takeoverRemedy(target, activation);
       causes.set('unrecorded-process', `No record names ${strangers.map(describeLaunch).join('; or ')}; ${remedy}`);
     }
     // A site's first flip creates its route before its record.

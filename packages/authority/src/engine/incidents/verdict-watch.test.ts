@@ -21,7 +21,7 @@ function bench(standing: LinkStanding) {
       links: { observer: { standing: () => at } },
       observerFor: () => ({ read: () => absent }),
     },
-    library: { planAtHand: () => OLD.plan },
+    library: { currentPlan: () => OLD.plan },
     reader: { options: { observerTarget: null } },
     incidents: { report: (_: string, causes: ReadonlyMap<string, string>) => shown.push(...causes.keys()) },
     stopped: false,
@@ -29,7 +29,7 @@ function bench(standing: LinkStanding) {
   } as unknown as EngineCore;
   const actor = {
     target: 'app',
-    atDoor: false,
+    isReadyToLaunch: false,
     standing: { ...admitted, admittedAt: { ...NOW, bootId: 'boot-0' } },
   } as unknown as TargetActor;
   const watch = new VerdictWatch(core, () => [actor]);

@@ -89,7 +89,7 @@ export class VerdictWatch {
     );
     this.#show(new Map(unjudged.filter(({ standing }) => missing.includes(standing)).map((one) => [one.target, one])));
     // Every verdict has arrived or timed out, so wake the actors that were waiting.
-    if (awaited.length === 0) for (const actor of this.#actors()) if (actor.atDoor) actor.wake();
+    if (awaited.length === 0) for (const actor of this.#actors()) if (actor.isReadyToLaunch) actor.wake();
     const dueMs = awaited.map(({ untilMs }) => untilMs);
     if (missing.length > 0) dueMs.push(nowMs + LOOK_AGAIN_MS);
     this.#cancelTimer?.();
@@ -116,7 +116,7 @@ export class VerdictWatch {
       const isNew = bootId === ports.clock.bootId && monotonicMs >= linkedAtMs;
       if (isNew || verdict.kind === 'seen') this.#judged.add(target);
       else {
-        const plan = library.planAtHand(body.plan) ?? (await library.plan(body.plan));
+        const plan = library.currentPlan(body.plan) ?? (await library.plan(body.plan));
         if (this.#linkedAtMs !== linkedAtMs) return this.#unjudged();
         if (plan === null) continue;
         const heardAtMs = this.#core.machines?.of(target)?.evidence.sinceMs ?? linkedAtMs;

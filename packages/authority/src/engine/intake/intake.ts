@@ -1,6 +1,6 @@
 import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { refusedCell } from '@idunn/release';
-import { chooseRelease } from '../../decisions/checks/way-back.ts';
+import { chooseRelease } from '../../decisions/checks/rollback-choice.ts';
 import { whyNotHome } from '../../decisions/region/home.ts';
 import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips.ts';
 import { targetOf } from '../../model/replica-name.ts';
@@ -283,9 +283,9 @@ type Asked = Requester & WithPreconditions & { readonly target: string; readonly
 
 /** Returns the original receipt if the same requester repeats exactly the same request. Anything else is a conflict. */
 export function repeated({ value, generation }: Versioned<OperationRecord>, asked: Asked): Outcome<OperationReceipt> {
-  const told = ({ request, target, actor, tenant, expect }: Asked): string =>
+  const fingerprint = ({ request, target, actor, tenant, expect }: Asked): string =>
     canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
-  if (told(asked) === told(value)) return ok(receiptOf(value, generation, true));
+  if (fingerprint(asked) === fingerprint(value)) return ok(receiptOf(value, generation, true));
   // Do not reveal the name of another tenant's target.
   const where = asked.tenant === value.tenant ? ` on ${value.target}` : '';
   return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));

@@ -30,7 +30,7 @@ export class JobScheduler {
     if (actor === undefined || isFurther(actor.target)) return;
     const { target } = actor;
     const admitted = actor.record?.value.admitted ?? null;
-    const hasJobs = admitted !== null && this.#core.library.planAtHand(admitted.plan)?.launch.jobs !== undefined;
+    const hasJobs = admitted !== null && this.#core.library.currentPlan(admitted.plan)?.launch.jobs !== undefined;
     if (!hasJobs && !this.#recorded.has(target)) return;
     this.#recorded.add(target);
     const kept = this.#runners.get(actor) ?? { runner: new JobRunner(this.#core, actor), seen: '' };

@@ -48,7 +48,7 @@ export function releaseView(
     return { target, role, plan, replacement };
   });
   const unseen = (state === 'revoked' || isReplacing ? strongest : []).flatMap((one) => {
-    const waitsOn = one.role === 'retained' ? strangerOn(core, one.target) : waitOf(one.actor);
+    const waitsOn = one.role === 'retained' ? unrecordedOn(core, one.target) : waitOf(one.actor);
     if (waitsOn === null) return [];
     const machine = unheard({ machine: core.machines?.of(one.target)?.evidence });
     if (machine === null) return [{ target: one.target, waitsOn }];
@@ -77,7 +77,7 @@ function waitOf({ runs, record }: TargetActor): string {
 }
 
 /** Records restored from a backup do not show which build an unrecorded process runs (I10). */
-function strangerOn({ incidents }: EngineCore, target: string): string | null {
+function unrecordedOn({ incidents }: EngineCore, target: string): string | null {
   const causes = incidents.causes(target);
   const isThere = causes.has('unrecorded-process') || causes.has('lease-row-unexpected');
   return isThere ? `a process that no record knows, and that may run this build; idunn down ${target} ends it` : null;

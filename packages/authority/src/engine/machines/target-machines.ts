@@ -8,22 +8,22 @@ import type { MachineLink } from '../../ports/machine-link.ts';
 import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
-import { MachineHearing, SILENT_INCIDENT_MS } from './hearing.ts';
+import { MachineLiveness, SILENT_INCIDENT_MS } from './liveness.ts';
 
 /** The actor of a target. */
-interface Resident {
+interface HostedTarget {
   readonly target: string;
   readonly record: { readonly value: TargetRecord } | null;
   readonly head: TransactionRecord | null;
   readonly runs: { readonly size: number };
 }
 
-interface Surroundings {
-  readonly actors: ReadonlyMap<string, Resident>;
+interface Deps {
+  readonly actors: ReadonlyMap<string, HostedTarget>;
   /** Called when the engine first sees this machine. */
   met(machine: MachinePorts): void;
   /** Called when the machine's connection status changes, or its silence becomes an incident. */
-  changed(machine: string, there: readonly Resident[], anew: boolean): void;
+  changed(machine: string, there: readonly HostedTarget[], anew: boolean): void;
   barred(): Parameters<typeof isRevoked>[0]['barred'];
 }
 
@@ -35,10 +35,10 @@ export class TargetMachines {
    */
   readonly ports: FleetPorts;
   readonly #given: FleetPorts;
-  readonly #around: Surroundings;
-  readonly #hearings = new Map<MachineLink, MachineHearing>();
+  readonly #around: Deps;
+  readonly #byLink = new Map<MachineLink, MachineLiveness>();
 
-  constructor(given: FleetPorts, around: Surroundings) {
+  constructor(given: FleetPorts, around: Deps) {
     this.#given = given;
     this.#around = around;
     const machineOf = (target: string): string => this.#placeOf(target);
@@ -46,22 +46,22 @@ export class TargetMachines {
   }
 
   /** `null` on the engine's own machine. */
-  of(target: string): MachineHearing | null {
+  of(target: string): MachineLiveness | null {
     return this.named(this.#placeOf(targetOf(target)));
   }
 
-  named(name: string): MachineHearing | null {
+  named(name: string): MachineLiveness | null {
     const machine = this.#given.on(name);
     const { link } = machine;
     if (link === undefined) return null;
-    const known = this.#hearings.get(link);
+    const known = this.#byLink.get(link);
     if (known !== undefined) return known;
-    const there = (): Resident[] => [...this.#around.actors.values()].filter((one) => this.of(one.target) === made);
-    const made: MachineHearing = new MachineHearing(name, link, this.#given, {
+    const there = (): HostedTarget[] => [...this.#around.actors.values()].filter((one) => this.of(one.target) === made);
+    const made: MachineLiveness = new MachineLiveness(name, link, this.#given, {
       isAtWork: () => there().some(({ runs }) => runs.size > 0),
       changed: (anew) => this.#around.changed(name, there(), anew),
     });
-    this.#hearings.set(link, made);
+    this.#byLink.set(link, made);
     this.#around.met(machine);
     return made;
   }
@@ -74,7 +74,7 @@ export class TargetMachines {
   }
 
   /** The incident causes that a silent machine adds to a target, or `null` while the machine responds. */
-  troubles({ target, record, runs }: Resident): { causes: Causes; unsure: ReadonlySet<IncidentCode> } | null {
+  troubles({ target, record, runs }: HostedTarget): { causes: Causes; unsure: ReadonlySet<IncidentCode> } | null {
     const machine = this.of(target)?.evidence;
     if (machine === undefined || machine.standing === 'attached' || machine.standing === 'destroyed') return null;
     const serving = record === null ? null : (onDuty(record.value) ?? servedSite(record.value));
@@ -90,7 +90,7 @@ export class TargetMachines {
   }
 
   stop(): void {
-    for (const hearing of this.#hearings.values()) hearing.stop();
+    for (const liveness of this.#byLink.values()) liveness.stop();
   }
 
   /** A deployment plans for the binding's machine if the target may move; its first commit then moves the record. */

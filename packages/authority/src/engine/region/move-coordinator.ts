@@ -22,7 +22,7 @@ export class MoveCoordinator implements MovesApi {
   /** By target: resolved by the actor's next turn. */
   readonly #turns = new Map<string, PromiseWithResolvers<void>>();
   /** The state of each target that the listeners were last notified of. */
-  readonly #told = new WeakMap<TargetActor, string>();
+  readonly #lastReported = new WeakMap<TargetActor, string>();
 
   constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
     this.#core = core;
@@ -124,8 +124,8 @@ export class MoveCoordinator implements MovesApi {
     if (this.#listeners.size === 0) return;
     const record = actor.record?.value;
     const now = JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue]) ?? '';
-    if (now !== this.#told.get(actor)) this.changed(actor.target);
-    this.#told.set(actor, now);
+    if (now !== this.#lastReported.get(actor)) this.changed(actor.target);
+    this.#lastReported.set(actor, now);
   }
 
   changed(target: string): void {

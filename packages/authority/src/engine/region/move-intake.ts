@@ -66,8 +66,8 @@ async function accept(
   };
   const wish = { desired: request.kind === 'arrive' ? 'up' : 'down', ref: null, operation: id } as const;
   const desired: DesiredRecord = { schema: 'idunn.desired/v1', target, ...wish, ...REGION, at };
-  const told = request.kind === 'arrive' ? { kind: request.kind, stamp: request.stamp } : request;
-  const body = { transaction: id, operation: id, request: told };
+  const summary = request.kind === 'arrive' ? { kind: request.kind, stamp: request.stamp } : request;
+  const body = { transaction: id, operation: id, request: summary };
   const result = await journal.commit(
     [
       put('transaction', id, tx, 'absent'),

@@ -14,7 +14,7 @@ import { put } from '../journal.ts';
 import { aboutOf } from '../show.ts';
 import { type Family, replicaPorts } from './replica-ports.ts';
 
-interface Surroundings {
+interface Deps {
   readonly actors: ReadonlyMap<string, TargetActor>;
   actorOf(name: string): TargetActor;
   readonly submit: EngineApi['submit'];
@@ -23,11 +23,11 @@ interface Surroundings {
 /** Coordinates the actors of a target's replicas. Passes orders to the additional replicas, and their events back. */
 export class ReplicaCoordinator implements ReplicaPort {
   readonly #core: EngineCore;
-  readonly #around: Surroundings;
+  readonly #around: Deps;
   readonly #cores = new Map<string, EngineCore>();
   readonly #turns = new Map<string, Promise<unknown>>();
 
-  constructor(core: EngineCore, around: Surroundings) {
+  constructor(core: EngineCore, around: Deps) {
     this.#core = core;
     this.#around = around;
   }
@@ -55,7 +55,7 @@ export class ReplicaCoordinator implements ReplicaPort {
   }
 
   /** Reports a further replica's event under its target's name, and wakes the command that waits for it. */
-  told(event: EngineEvent): readonly EngineEvent[] {
+  publicEvents(event: EngineEvent): readonly EngineEvent[] {
     if (!isFurther(event.target)) return [event];
     const { target, replica } = aboutOf(event.target);
     if (event.event === 'incident') return [{ ...event, target, detail: `replica ${replica}: ${event.detail}` }];

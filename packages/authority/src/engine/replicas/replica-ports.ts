@@ -54,16 +54,15 @@ export function replicaPorts(
  */
 function renamed<T extends object>(port: T, name: string, changes: Partial<T> = {}): T {
   const target = targetOf(name);
-  const told = (word: unknown): unknown => {
-    if (typeof word === 'object' && word !== null && 'target' in word && word.target === name)
-      return { ...word, target };
-    return word === name ? target : word;
+  const translate = (arg: unknown): unknown => {
+    if (typeof arg === 'object' && arg !== null && 'target' in arg && arg.target === name) return { ...arg, target };
+    return arg === name ? target : arg;
   };
   return new Proxy(port, {
     get(_, key) {
       if (key in changes) return Reflect.get(changes, key);
       const part: unknown = Reflect.get(port, key);
-      if (typeof part === 'function') return (...words: unknown[]): unknown => part.apply(port, words.map(told));
+      if (typeof part === 'function') return (...args: unknown[]): unknown => part.apply(port, args.map(translate));
       return isFurther(name) && NAMING.has(key) && part !== undefined ? renamed(part as object, name) : part;
     },
   });

@@ -14,7 +14,7 @@ export function readSite(
   { tx: { state }, effects }: TransactionRun,
   target: TargetRecord,
 ): Promise<Partial<Pick<DeployEvidence, 'site' | 'freeze'>>> | null {
-  if (core.machines?.of(target.target)?.isHeard === false) return null;
+  if (core.machines?.of(target.target)?.isResponsive === false) return null;
   if (state.phase === 'stopping' && servedSite(target) === null) {
     const routed = machineFor(core.ports, target.target).site?.isRouted(target.target);
     return routed?.then((is) => (is ? { site: { plans: {}, link: NOT_READ, isUnrecorded: true } } : {})) ?? null;

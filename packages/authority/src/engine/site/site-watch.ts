@@ -16,7 +16,7 @@ import { staticPlan } from './perform-site.ts';
  * Poll intervals, because replacing a link raises no event. A faulty site is polled more often, so that its incident
  * closes quickly.
  */
-const LOOK_MS = { well: 30_000, amiss: 3_000 };
+const LOOK_MS = { healthy: 30_000, unhealthy: 3_000 };
 /** Time allowed for the driver to restore the route after a boot, an upgrade or a crash of the file server. */
 const ROUTE_GRACE_MS = 15_000;
 const NO_DRIVER = unknown('this machine has no driver for static releases');
@@ -88,7 +88,7 @@ export class SiteWatch {
     if (actor.record?.value.flips === undefined && !this.#timers.has(actor.target)) return;
     void this.#read(actor).catch((fault: unknown) => {
       this.#core.fault(fault, actor.target);
-      this.#lookIn(actor, LOOK_MS.well);
+      this.#lookIn(actor, LOOK_MS.healthy);
     });
   }
 
@@ -101,10 +101,10 @@ export class SiteWatch {
     const site = record === null ? null : await observeSite(this.#core, record.value);
     if (this.#core.stopped) return;
     // A commit happened during the read, so the link was compared with an outdated record.
-    if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.amiss);
+    if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.unhealthy);
     // Silence neither opens nor closes an incident (I10).
     if (site?.causes !== null) this.#report(actor.target, site?.causes ?? new Map());
-    this.#lookIn(actor, site === null ? null : site.causes?.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);
+    this.#lookIn(actor, site === null ? null : site.causes?.size === 0 ? LOOK_MS.healthy : LOOK_MS.unhealthy);
   }
 
   #report(target: string, causes: Causes): void {

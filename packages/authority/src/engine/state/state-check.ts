@@ -65,7 +65,7 @@ export class StateCheck implements StateQuestions {
     const actor = this.#actors.get(tx.target);
     const last = (actor && this.#memory.get(actor)?.last) ?? NOT_SEEN;
     const isConcerned = isAboutToStart(tx) || 'passage' in tx.state;
-    if (!isConcerned || this.#core.machines?.of(tx.target)?.isHeard === false) return { ...last, gone: null };
+    if (!isConcerned || this.#core.machines?.of(tx.target)?.isResponsive === false) return { ...last, gone: null };
     const isInDoubt = tx.state.phase === 'planned' || last.gone !== null || rows.kind === 'absent';
     return isInDoubt ? readOn(this.#core, tx.target, () => this.look(tx.target, state, 'decision')) : last;
   }

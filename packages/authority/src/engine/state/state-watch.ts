@@ -76,21 +76,22 @@ export class StateWatch {
     const { ports, library, machines, incidents } = this.#core;
     const { target } = actor;
     const last = actor.record && lastServed(actor.record.value);
-    const plan = last && (library.planAtHand(last.plan) ?? (await library.plan(last.plan)));
-    const isOnDuty = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
-    if (plan?.state && isOnDuty()) this.#watched.add(actor);
+    const plan = last && (library.currentPlan(last.plan) ?? (await library.plan(last.plan)));
+    const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
+    if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
     // If a service's home is another machine, the region owns the local data and sets it aside.
     if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
       return incidents.report(target, new Map(), 'state');
     }
     // The check after a `down` still records the stores as the program left them.
-    const found = machines?.of(target)?.isHeard === false ? null : await this.#check.look(target, plan.state, 'watch');
+    const found =
+      machines?.of(target)?.isResponsive === false ? null : await this.#check.look(target, plan.state, 'watch');
     if (this.#core.stopped) return;
-    const unread = isOnDuty() ? (found?.unread ?? null) : null;
+    const unread = isCurrent() ? (found?.unread ?? null) : null;
     if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
     this.#unreadSince.delete(actor);
-    if (!isOnDuty()) return incidents.report(target, new Map(), 'state');
+    if (!isCurrent()) return incidents.report(target, new Map(), 'state');
     // The target's machine is silent.
     if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
     incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');

@@ -149,24 +149,25 @@ export class TrustWatch implements TrustQuestions {
     }
     const policy = await this.#policyOf(target);
     if (policy.kind === 'unknown') causes.set('policy-unreadable', policy.because);
-    let wish: Parameters<Around['takeOff']>[1] = null;
+    let stopRequest: Parameters<Around['takeOff']>[1] = null;
     for (const [plan, build] of policy.kind === 'unknown' ? [] : served) {
       const verdict = await this.#judge(policy, plan, false);
       if (verdict === null || verdict.kind === 'trusted') continue;
-      const told = `Build ${shortBuild(build)}: ${verdict.why.reason}`;
-      causes.set(verdict.kind === 'unknown' ? 'trust-unjudged' : 'trust-lapsed', `${told} ${verdict.why.remedy}`);
+      const detail = `Build ${shortBuild(build)}: ${verdict.why.reason}`;
+      causes.set(verdict.kind === 'unknown' ? 'trust-unjudged' : 'trust-lapsed', `${detail} ${verdict.why.remedy}`);
       // The first replica's plan goes first, because its stop ends all replicas.
-      if (verdict.kind === 'refused' && verdict.stops) wish ??= { ...BY, plan, reason: told.slice(0, 512) };
+      if (verdict.kind === 'refused' && verdict.stops) stopRequest ??= { ...BY, plan, reason: detail.slice(0, 512) };
     }
     if (this.#core.stopped) return;
     // An open `trust-lapsed` incident stays open while the build cannot be judged (I10).
     const isBlind = causes.has('policy-unreadable') || causes.has('trust-unjudged');
     this.#core.incidents.report(target, causes, 'trust', new Set(isBlind ? ['trust-lapsed'] : []));
     const mustWaitMs =
-      wish !== null && policy.kind === 'seen' ? this.#untilConfirmedMs(target, policy.value.digest) : 0;
+      stopRequest !== null && policy.kind === 'seen' ? this.#untilConfirmedMs(target, policy.value.digest) : 0;
     if (mustWaitMs > 0) this.#lookLater(target, mustWaitMs);
     else if (isBlind) this.#lookLater(target);
-    if (wish !== null || this.#stopping.delete(target)) this.#around.takeOff(target, mustWaitMs > 0 ? null : wish);
+    if (stopRequest !== null || this.#stopping.delete(target))
+      this.#around.takeOff(target, mustWaitMs > 0 ? null : stopRequest);
   }
 
   #untilConfirmedMs(target: string, policy: Digest): number {

@@ -15,7 +15,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { StopView, TargetView } from '../api.ts';
 import type { EngineCore } from '../core.ts';
-import { lookAtMachine } from '../machines/look.ts';
+import { lookAtMachine } from '../machines/machine-view.ts';
 import { isoAt, isoAtMs, kindOf, noteOf } from '../show.ts';
 import { observeSite } from '../site/site-watch.ts';
 import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';

@@ -6,7 +6,7 @@ const LOG_TEXT = 4;
 
 /** Turns BuildKit's messages into text: each instruction once, and the output of its command. */
 export function traceReader(): (message: Buffer) => string {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return (message) =>
     [...fieldsOf(message)]
       .map(([number, bytes]) => {
@@ -14,8 +14,8 @@ export function traceReader(): (message: Buffer) => string {
         const fields = new Map(fieldsOf(bytes));
         if (number === STATUS.log) return fields.get(LOG_TEXT)?.toString() ?? '';
         const name = fields.get(VERTEX.name)?.toString() ?? '';
-        if (!fields.has(VERTEX.started) || told.has(name)) return '';
-        told.add(name);
+        if (!fields.has(VERTEX.started) || reported.has(name)) return '';
+        reported.add(name);
         return `${name}${fields.has(VERTEX.cached) ? ' (cached)' : ''}\n`;
       })
       .join('');

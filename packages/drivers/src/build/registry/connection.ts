@@ -127,8 +127,8 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     if (wanted.includes(status)) return answer;
     const [said] = errorAnswer.safeParse(jsonOf(await bodyOf(answer).catch(() => Buffer.alloc(0)))).data?.errors ?? [];
     const cause = [said?.code, said?.message, said?.detail].filter(Boolean).join(': ');
-    const told = cause === '' ? '' : ` (${cause.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
-    const reason = `${repository} answered ${status}${told} for ${what}`;
+    const suffix = cause === '' ? '' : ` (${cause.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
+    const reason = `${repository} answered ${status}${suffix} for ${what}`;
     if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
     if (/unknown media type/.test(cause)) throw new RegistryFault('registry-media-type', `${reason}.`);
     const code = isPassing(answer) ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';

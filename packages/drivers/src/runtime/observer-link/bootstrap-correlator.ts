@@ -63,7 +63,7 @@ export async function createBootstrapCorrelator(options: BootstrapOptions): Prom
   const { target, audience, store, clock, timers } = options;
   const records = new Map<IncarnationKey, IncarnationRecord>();
   const heard = new Map<string, { readonly presence: Presence; readonly receivedAtMs: number }>();
-  const told = new Map<IncarnationKey, Correlation>();
+  const reported = new Map<IncarnationKey, Correlation>();
   const staleTimers = new Map<IncarnationKey, () => void>();
   const listeners: ((event: ObserverEvent) => void)[] = [];
   for (const { key, value } of await store.list(BOOTSTRAP_KIND.space, BOOTSTRAP_KIND.kind)) {
@@ -89,7 +89,7 @@ export async function createBootstrapCorrelator(options: BootstrapOptions): Prom
     if (present === null) return bare(key, activation);
     const { state, epoch, sequence, fresh, digest } = present;
     const observedAtMs = word?.receivedAtMs ?? 0;
-    const before = told.get(key)?.ready ?? null;
+    const before = reported.get(key)?.ready ?? null;
     const stands = before?.activation === activation && before.epoch === epoch;
     const receipt = `bootstrap:${digestJson({ incarnation: key, activation, epoch, sequence, presence: digest })}`;
     return {
@@ -103,12 +103,12 @@ export async function createBootstrapCorrelator(options: BootstrapOptions): Prom
 
   function settle(key: IncarnationKey): void {
     const record = records.get(key);
-    const before = told.get(key);
+    const before = reported.get(key);
     staleTimers.get(key)?.();
     staleTimers.delete(key);
-    if (record === undefined) return void told.delete(key);
+    if (record === undefined) return void reported.delete(key);
     const correlation = correlationOf(key, record);
-    told.set(key, correlation);
+    reported.set(key, correlation);
     if (correlation.present?.fresh) {
       const ageMs = clock.monotonicMs() - correlation.present.observedAtMs;
       const leftMs = Math.max(0, Math.ceil(record.expected.health.freshnessMs - ageMs)) + 1;

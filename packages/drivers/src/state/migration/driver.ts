@@ -1,6 +1,6 @@
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
 import { absent, messageOf, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
-import { closeState, openState } from '../../system/user/door.ts';
+import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
 import { stateOf } from '../backups/restore.ts';

@@ -16,7 +16,7 @@ import { checkStores } from './stores.ts';
 /** The epoch for the copy's lease rows. */
 const EPOCH = 1;
 
-const MEND_COMMAND =
+const COMMAND_REMEDY =
   'Mend the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
   '[release_command] out and run the command by idunn exec.';
 
@@ -90,7 +90,8 @@ async function onCopy(
   const context = scratch.contextOf(id, signal);
   const failed = async (because: string): Promise<Outcome<never>> => {
     const { target, transition } = plan;
-    const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};
+    const more =
+      transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: COMMAND_REMEDY } : {};
     const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${target}, ${because}`, more);
     return refused(signal.aborted ? why : await programs.withOutput(why, run));
   };

@@ -1,7 +1,7 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { closeState, letRead, openState } from './door.ts';
+import { closeState, letRead, openState } from './state-access.ts';
 import type { RunsAs } from './words.ts';
 
 /** An activation's state and the user that gets access to it. */

@@ -21,8 +21,8 @@ import { processFiles } from '../../runtime/process/process-files.ts';
 import { Bench, codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { logged } from '../../runtime/process/testing/logs.ts';
 import { chooseUser } from './choose.ts';
-import { closeState, letRead, openState } from './door.ts';
 import { type NamedWriter, StateAccess } from './keeper.ts';
+import { closeState, letRead, openState } from './state-access.ts';
 import type { RunsAs } from './words.ts';
 
 /** Numbers that nobody has; only root can run as them. */

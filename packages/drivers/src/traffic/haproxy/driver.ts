@@ -42,7 +42,7 @@ const CLOSING_MS = 100;
 const CALM = { withinMs: 2_000, everyMs: 20 };
 const RENEW_MS = 60_000;
 /** Delay after a failed repair, because each attempt may reload all of the operator's HAProxy. */
-const MEND_AGAIN_MS = 30_000;
+const REPAIR_AGAIN_MS = 30_000;
 
 const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
   outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
@@ -61,7 +61,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   /** By route and incarnation: the timer that cuts the remaining connections at the end of a drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
   let kept = readRoutes(file);
-  let mendAtMs = 0;
+  let repairAtMs = 0;
   let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
 
   /** Serializes operations, so that none sees our own reload or a half-finished switch. */
@@ -185,7 +185,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         const state = await readRoute(context, master, served);
         if (await isEmptyAndOff(served, state)) return seen(routeStateOf(served, []));
         const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
-        if (lags || (state.ok && fileStanding(context) === 'missing')) void inTurn((table) => mend(table, route));
+        if (lags || (state.ok && fileStanding(context) === 'missing')) void inTurn((table) => repair(table, route));
         return evidence(state);
       }),
     );
@@ -194,13 +194,13 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
    * Republishes the recorded route, after a crash or a deleted file. Does nothing if the file was edited or a switch is
    * in progress (I9).
    */
-  async function mend(table: ProxyRoutes, route: string): Promise<Outcome<string>> {
+  async function repair(table: ProxyRoutes, route: string): Promise<Outcome<string>> {
     const served = recordOf(table, route)?.served ?? null;
     const isLeft = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
-    if (served === null || isLeft || options.clock.monotonicMs() < mendAtMs) return ok('not now');
+    if (served === null || isLeft || options.clock.monotonicMs() < repairAtMs) return ok('not now');
     const published = await publish(table, served);
     if (published.ok) return published;
-    mendAtMs = options.clock.monotonicMs() + MEND_AGAIN_MS;
+    repairAtMs = options.clock.monotonicMs() + REPAIR_AGAIN_MS;
     options.log(`Route ${route} is not restored yet. ${published.refusal.reason}`);
     return published;
   }
@@ -308,7 +308,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       });
     },
     close() {
-      mendAtMs = Number.POSITIVE_INFINITY;
+      repairAtMs = Number.POSITIVE_INFINITY;
       withdrawRenewal();
       for (const { withdraw } of cuts.values()) withdraw();
     },

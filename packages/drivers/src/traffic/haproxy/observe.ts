@@ -24,11 +24,11 @@ async function note(
 ): Promise<Outcome<number>> {
   const processes = await master.processes();
   if (!processes.ok) return processes;
-  const told = await master.tell(
+  const reply = await master.tell(
     processes.value.current,
     `set var ${variablesOf(context, route)}_${name} str(${text})`,
   );
-  return told.ok ? ok(processes.value.current) : told;
+  return reply.ok ? ok(processes.value.current) : reply;
 }
 
 /** HAProxy names the server in its answer to the request that has our nonce. */

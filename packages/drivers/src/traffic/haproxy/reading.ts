@@ -40,12 +40,12 @@ export async function readRoute(
     if (launch === null || (known !== undefined && addressText(known.backend) !== addr)) return [];
     return [{ ...launch, backend: { host, port: Number(port) } }];
   });
-  const amiss = amissOf(context, served, serving, rows.value);
+  const amiss = driftOf(context, served, serving, rows.value);
   const states = certificates.value.map(({ state }) => state);
   return ok({ ...routeStateOf(served, states), members, ...(amiss === null ? {} : { amiss }) });
 }
 
-function amissOf(
+function driftOf(
   context: HaproxyContext,
   served: Snapshot,
   serving: readonly StatRow[],
@@ -56,9 +56,9 @@ function amissOf(
   const is = list(serving.map(({ svname = '', addr = '' }) => [svname, addr]));
   const should = list(served.members.map((member) => [serverOf(member), addressText(member.backend)]));
   if (is !== should) {
-    const wasTold = served.members.every((member) => all.some(({ svname }) => svname === serverOf(member)));
+    const hasAllMembers = served.members.every((member) => all.some(({ svname }) => svname === serverOf(member)));
     const because = `HAProxy sends requests to ${is}, not to ${should}`;
-    return wasTold
+    return hasAllMembers
       ? { kind: 'edited', because: `${because}; idunn restart sets it right` }
       : { kind: 'lagging', because };
   }

@@ -48,8 +48,8 @@ export class Switches {
     const reset = rows === null ? [] : COUNTS.map((count) => `set var ${variables}_${count} int(0)`);
     this.#holds.set(route, this.#time.clock.monotonicMs() + termMs);
     const times = [`set var ${variables}_wait int(${waitMs})`, `set var ${variables}_until date(${termMs},ms)`];
-    const told = await this.#master.tell(worker, ...reset, ...times);
-    return told.ok ? ok(worker) : told;
+    const reply = await this.#master.tell(worker, ...reset, ...times);
+    return reply.ok ? ok(worker) : reply;
   }
 
   /**

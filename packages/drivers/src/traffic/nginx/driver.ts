@@ -54,7 +54,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   const left = new Map<string, { incarnation: string; backend: ListenAddress }[]>();
   const certificates = new Map<string, { stage: string; atMs: number; states: readonly CertificateState[] }>();
   let table = readRoutes(bookFile);
-  let mendAtMs = 0;
+  let repairAtMs = 0;
   let publishing: Promise<unknown> = Promise.resolve();
 
   const servedOf = (route: string): Snapshot | null =>
@@ -102,16 +102,16 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return members.some(({ incarnation }) => !known.some((one) => one.incarnation === incarnation));
   }
 
-  async function mend(): Promise<void> {
-    if (clock.monotonicMs() < mendAtMs) return;
-    mendAtMs = clock.monotonicMs() + AGAIN_MS;
-    const mended = await change((now) => {
+  async function repair(): Promise<void> {
+    if (clock.monotonicMs() < repairAtMs) return;
+    repairAtMs = clock.monotonicMs() + AGAIN_MS;
+    const repaired = await change((now) => {
       for (const { route } of now.routes) if (!holds.isHeld(route)) holds.end(route);
       return follow(now);
     });
-    if (!mended.ok) log(mended.refusal.reason);
+    if (!repaired.ok) log(repaired.refusal.reason);
   }
-  const mendSoon = (): void => void mend().catch((error: unknown) => log(messageOf(error)));
+  const repairSoon = (): void => void repair().catch((error: unknown) => log(messageOf(error)));
 
   async function certificatesOf({ contract, stage }: Snapshot): Promise<readonly CertificateState[]> {
     const known = certificates.get(contract.name);
@@ -131,7 +131,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     // A publication that raced with this read is not a lag.
     if (lags) await publishing;
     if (servedOf(route)?.stage !== served.stage) return read(route);
-    if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
+    if (edited === null && (lags || fragments.areMissing(served.contract))) repairSoon();
     if (state.kind !== 'seen') return (await isEmptyAndOff(served)) ? seen(routeStateOf(served, [])) : state;
     const amiss = edited === null ? {} : { amiss: { kind: 'edited', because: edited.reason } as const };
     return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
@@ -160,9 +160,9 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return ok('published');
   }
 
-  if (table.ok && table.value.routes.length > 0) mendSoon();
+  if (table.ok && table.value.routes.length > 0) repairSoon();
   // The startup repair was not caused by a lag, so it must not delay the next repair.
-  mendAtMs = 0;
+  repairAtMs = 0;
   return {
     capabilities: NGINX_HTTP,
     capabilitiesOf: nginxCapabilities,

@@ -76,10 +76,10 @@ export class Fragments {
     await this.place(rendered);
     this.#valid = null;
     const { settings } = this.#places;
-    const told = await runProxy(settings, '-s', 'reload', '-c', settings.configuration);
-    if (!told.ok) {
-      const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
-      return refused(refusal(code, `nginx could not be reloaded: ${told.said}`));
+    const reloaded = await runProxy(settings, '-s', 'reload', '-c', settings.configuration);
+    if (!reloaded.ok) {
+      const code = /\[emerg\]/.test(reloaded.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
+      return refused(refusal(code, `nginx could not be reloaded: ${reloaded.said}`));
     }
     const time = { isUp: false };
     const withdraw = this.#timers.after(ADOPT_MS, () => Object.assign(time, { isUp: true }));

@@ -30,7 +30,7 @@ const AGAIN_MS = { first: 100, most: 5_000 } as const;
 /** Keeps the running file server as the only member of each site's route. A flip changes nothing here. */
 export class SiteRoutes {
   readonly #options: SiteRoutesOptions;
-  readonly #book: SiteRouteStore;
+  readonly #store: SiteRouteStore;
   readonly #turns = new Turns();
   /** By target: cancels the next retry. */
   readonly #retries = new Map<string, () => void>();
@@ -39,7 +39,7 @@ export class SiteRoutes {
 
   constructor(options: SiteRoutesOptions) {
     this.#options = options;
-    this.#book = new SiteRouteStore(options.bookFile);
+    this.#store = new SiteRouteStore(options.bookFile);
     options.server.link.onStanding(() => {
       const activation = options.server.hello?.activation ?? this.#followed;
       if (activation === this.#followed) return;
@@ -52,7 +52,7 @@ export class SiteRoutes {
 
   /** The route that a target's site has. */
   routeOf(target: string): RouteContract | null {
-    const sites = this.#book.read();
+    const sites = this.#store.read();
     return sites.ok ? (sites.value.get(target)?.route ?? null) : null;
   }
 
@@ -60,9 +60,9 @@ export class SiteRoutes {
    * Points every recorded route at the running server, retrying forever (I9). Starts no server if there are no routes.
    */
   resume(): void {
-    const sites = this.#book.read();
+    const sites = this.#store.read();
     if (!sites.ok) this.#options.log(sites.refusal.reason);
-    else for (const target of sites.value.keys()) void this.#mend(target, AGAIN_MS.first);
+    else for (const target of sites.value.keys()) void this.#repair(target, AGAIN_MS.first);
   }
 
   /**
@@ -94,10 +94,10 @@ export class SiteRoutes {
       if (left?.ok === false) return left;
       if (route === null) return ok({ served: null });
       const routed = { target, link: site.currentLink, route, drainMs };
-      const written = await this.#book.write(target, routed);
+      const written = await this.#store.write(target, routed);
       const member = written.ok ? await this.#publish(routed) : written;
       if (!member.ok) {
-        void this.#mend(target, AGAIN_MS.first);
+        void this.#repair(target, AGAIN_MS.first);
         return member;
       }
       const observed = await this.#options.port.observe(route.name, OBSERVATION.path(member.value.activation));
@@ -137,15 +137,15 @@ export class SiteRoutes {
     const removed = route === null ? null : await port.remove(route.name);
     if (removed?.ok === false) return removed;
     if (server.hello !== null) await server.ask('forget', { target });
-    const written = await this.#book.write(target, null);
+    const written = await this.#store.write(target, null);
     return written.ok ? ok('withdrawn') : written;
   }
 
-  async #mend(target: string, waitMs: number): Promise<void> {
+  async #repair(target: string, waitMs: number): Promise<void> {
     const { timers, log } = this.#options;
     const because = await this.#turns
       .take(target, async () => {
-        const sites = this.#book.read();
+        const sites = this.#store.read();
         const site = sites.ok && !this.#isClosed ? sites.value.get(target) : undefined;
         const published = site === undefined ? null : await this.#publish(site);
         return published?.ok === false ? published.refusal.reason : null;
@@ -155,7 +155,7 @@ export class SiteRoutes {
     this.#retries.delete(target);
     if (because === null || this.#isClosed) return;
     if (waitMs < AGAIN_MS.most) log(`The site ${target} is not served yet. ${because}`);
-    const again = (): void => void this.#mend(target, Math.min(2 * waitMs, AGAIN_MS.most));
+    const again = (): void => void this.#repair(target, Math.min(2 * waitMs, AGAIN_MS.most));
     this.#retries.set(target, timers.after(waitMs, again));
   }
 

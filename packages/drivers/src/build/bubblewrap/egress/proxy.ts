@@ -58,7 +58,7 @@ class Proxy {
   readonly #profile: NetworkProfile;
   readonly #line: (text: string) => void;
   readonly #outside = new Set<Socket>();
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
   #bytes = 0;
 
   constructor(profile: NetworkProfile, line: (text: string) => void) {
@@ -164,8 +164,8 @@ class Proxy {
   }
 
   #tell(text: string): void {
-    if (this.#told.has(text) || this.#told.size >= TOLD_LIMIT) return;
-    this.#told.add(text);
+    if (this.#reported.has(text) || this.#reported.size >= TOLD_LIMIT) return;
+    this.#reported.add(text);
     this.#line(text);
   }
 }

@@ -17,13 +17,13 @@ import { endIsProvable, endsFirst } from './strategy.ts';
 export const incumbentsOf = (e: Pick<DeployEvidence, 'target'>): readonly Replica[] =>
   [e.target.stranded, e.target.admitted].filter((replica) => replica !== null).map(bareReplica);
 
-export type LeaseAtHand =
+export type LeaseCheck =
   | { readonly kind: 'free'; readonly row: LeasePosition; readonly epoch: number; readonly takenOver: boolean }
   | { readonly kind: 'refused'; readonly why: Refusal }
-  | HeldUp;
+  | LeaseBlocked;
 
 /** The lease is blocked. Nothing is granted until the cause is resolved. */
-export interface HeldUp extends Blocker {
+export interface LeaseBlocked extends Blocker {
   readonly kind: 'held-up';
   readonly what: string;
 }
@@ -35,7 +35,7 @@ export interface Blocker {
 }
 
 /** Checks the owner claim and the lease rows before an intent, and picks the next epoch (I1, I5). */
-export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan, candidate: string): LeaseAtHand {
+export function checkLease(tx: TransactionRecord, e: DeployEvidence, plan: Plan, candidate: string): LeaseCheck {
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') return refusedOrHeld(tx, claim.why, 'foreign-claim');
   if (claim.kind === 'unknown') return { kind: 'held-up', what: claim.because, incident: 'claim-unreadable' };
@@ -55,9 +55,9 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
       why: refusal('wrote-before-lease', `The row names ${candidate}, which never got a grant.`),
     };
   }
-  const stranger = strangerHolds(e, row, claim.takenOver);
+  const stranger = unrecordedHolder(e, row, claim.takenOver);
   if (stranger !== null && row.activation !== null) {
-    const remedy = setAsideBy(tx.target, row.activation);
+    const remedy = takeoverRemedy(tx.target, row.activation);
     return { kind: 'held-up', what: stranger, incident: 'lease-row-unexpected', remedy };
   }
   const foreign = whyForeign(tx, e, plan);
@@ -71,7 +71,7 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
 }
 
 /** Idunn refuses a deployment. A restart has no caller to refuse, so it waits until the cause ends (I9). */
-const refusedOrHeld = (tx: TransactionRecord, why: Refusal, incident: IncidentCode): LeaseAtHand =>
+const refusedOrHeld = (tx: TransactionRecord, why: Refusal, incident: IncidentCode): LeaseCheck =>
   tx.request.kind === 'continuity'
     ? { kind: 'held-up', what: why.reason, incident, ...(why.code === 'migration-missing' && { remedy: why.remedy }) }
     : { kind: 'refused', why };
@@ -84,21 +84,21 @@ export function heldBySomebody(
   candidate: string,
 ): Refusal | null {
   if (plan.state === null || e.rows.kind !== 'seen') return null;
-  const lease = leaseAtHand(tx, e, plan, candidate);
+  const lease = checkLease(tx, e, plan, candidate);
   if (lease.kind !== 'held-up' || lease.incident !== 'lease-row-unexpected') return null;
   const why = refusal('lease-row-unexpected', `Nothing was granted over ${lease.what}.`);
   return lease.remedy === undefined ? why : { ...why, remedy: lease.remedy };
 }
 
 /** The remedy for a lease holder that is not in the records. */
-export const setAsideBy = (target: string, activation: string): string =>
+export const takeoverRemedy = (target: string, activation: string): string =>
   `if it may end, idunn takeover ${target} --confirm ${activation} ends it; idunn inspect ${target} shows the lease`;
 
 /**
  * If the row names an activation that Idunn does not run and cannot prove gone, Idunn waits and never overwrites the
  * row (I1, I10).
  */
-export function strangerHolds(
+export function unrecordedHolder(
   e: Pick<DeployEvidence, 'target' | 'holder'>,
   row: LeasePosition,
   takenOver: boolean,
@@ -138,18 +138,18 @@ export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string |
 }
 
 /** The incident and the remedy for an unrecorded launch. */
-export function heldApart({ others, target }: Pick<DeployEvidence, 'others' | 'target'>): Required<Blocker> {
+export function unrecordedBlocker({ others, target }: Pick<DeployEvidence, 'others' | 'target'>): Required<Blocker> {
   const first = others.kind === 'seen' ? others.value[0] : undefined;
-  const remedy = first === undefined ? 'idunn doctor' : setAsideBy(target.target, first.activation);
+  const remedy = first === undefined ? 'idunn doctor' : takeoverRemedy(target.target, first.activation);
   return { incident: 'unrecorded-process', remedy };
 }
 
 /** The refusal for a launch that an unrecorded process blocked. `null` if no such process was seen. */
-export function keptApart(e: DeployEvidence): Refusal | null {
+export function unrecordedRefusal(e: DeployEvidence): Refusal | null {
   const what = e.others.kind === 'seen' ? runsBeside(e) : null;
   return what === null
     ? null
-    : { ...refusal('unrecorded-process', `Nothing was launched beside ${what}.`), remedy: heldApart(e).remedy };
+    : { ...refusal('unrecorded-process', `Nothing was launched beside ${what}.`), remedy: unrecordedBlocker(e).remedy };
 }
 
 /** Idunn refuses to stop a replica whose exit it could never prove, because then nothing could serve (I7). */

@@ -6,7 +6,7 @@ import { bareReplica, deployableOf, type Launch, launchOf, type Replica } from '
 import { isStoppedByRestore } from '../../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 import { issuedBy } from '../candidate/launch.ts';
-import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
+import { takeoverRemedy, unrecordedHolder } from '../checks/lease-check.ts';
 import { type CheckedFiles, checkFiles, RELEASE_CHECK_MS } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
 import { standsAlone } from '../checks/strategy.ts';
@@ -39,8 +39,12 @@ export const CHARGED_SPAN_MS = 3_600_000;
 export type Cause = Extract<TransactionRecord['request'], { kind: 'continuity' }>['cause'];
 
 /** Replaces a dead or failed replica with a new activation of the same release (I9). */
-export const bringBack = (e: ContinuityEvidence, replica: Replica, cause: Cause, how = 'is gone'): ContinuityDecision =>
-  withTooOften(e, decideBy(restart(e, replica, cause, how)));
+export const restartReplica = (
+  e: ContinuityEvidence,
+  replica: Replica,
+  cause: Cause,
+  how = 'is gone',
+): ContinuityDecision => withTooOften(e, decideBy(restart(e, replica, cause, how)));
 
 function* restart(
   e: ContinuityEvidence,
@@ -50,7 +54,7 @@ function* restart(
 ): RestartSteps<ContinuityDecision> {
   const record = assess(e, replica);
   const lost = `${replica.document.activation} of ${replica.incarnation} ${how}`;
-  const excuse = excuseOf(e, replica, cause);
+  const excuse = whyNotCharged(e, replica, cause);
   const free = record.broughtBack === excuse ? null : excuse;
   yield* passHold(e, record, lost);
   const silent = unheard(e);
@@ -130,7 +134,7 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
  * Identifies the outside event that stopped a replica: a restore or a reboot. Each such event allows one uncharged
  * attempt.
  */
-function excuseOf(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
+function whyNotCharged(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
   if (cause === 'rebooted') return admissionOf(e, replica);
   return isStoppedByRestore(e.target) ? `restore at ${e.target.restoredAt?.wallMs}` : null;
 }
@@ -187,7 +191,7 @@ function heldMeanwhile(e: ContinuityEvidence): readonly Concern[] {
     return [{ code: 'lease-row-unreadable', detail: `The next restart will wait on the lease row: ${because}` }];
   }
   const reading = readRows(e.rows.value, null);
-  const held = reading.kind === 'uniform' ? strangerHolds(e, reading.position, false) : 'the stores, which differ';
+  const held = reading.kind === 'uniform' ? unrecordedHolder(e, reading.position, false) : 'the stores, which differ';
   return held === null ? [] : [{ code: 'lease-row-unexpected', detail: `The next restart will wait on ${held}` }];
 }
 
@@ -230,7 +234,7 @@ function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): R
   const why = `${projected}, which none of its transactions issued, is projected`;
   yield rest({
     concerns: [{ code: 'projection-foreign', detail: `${lost}; ${why}` }],
-    wait: { what: `the projection: ${why}`, remedy: setAsideBy(e.target.target, projected) },
+    wait: { what: `the projection: ${why}`, remedy: takeoverRemedy(e.target.target, projected) },
     wakeAtMs: e.now.monotonicMs + RESTART_BASE_MS,
   });
 }
@@ -289,7 +293,7 @@ function begin(
  * Admits a stranded replica without restarting it. Its handover runs again from the grant, under the epoch that it
  * already holds. The replica that was admitted before then drains.
  */
-export function leadOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
+export function admitStranded(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const { admitted } = e.target;
   const { activation } = replica.document;
   const position = replica.epoch === null ? null : { epoch: replica.epoch, activation };

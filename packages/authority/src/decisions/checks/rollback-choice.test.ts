@@ -4,7 +4,7 @@ import { absent, seen } from '@idunn/kernel';
 import type { TargetRecord } from '../../records/target.ts';
 import { INCUMBENT, NEW, NOW, OLD, rows } from '../../testing/samples.ts';
 import { admissionOf, servedBefore } from '../testing/admissions.ts';
-import { chooseRelease, whyStateMovedOn } from './way-back.ts';
+import { chooseRelease, whyStateMovedOn } from './rollback-choice.ts';
 
 const [A, B] = [admissionOf('a'), admissionOf('b')];
 function chosen(target: TargetRecord, to: string | null): string {

@@ -1,6 +1,6 @@
 import { type Digest, moment, StoreFault } from '@idunn/kernel';
-import { toldOf } from '../../decisions/checks/permit.ts';
-import { beginTakeOff } from '../../decisions/life/take-off.ts';
+import { describeState } from '../../decisions/checks/permit.ts';
+import { beginForcedStop } from '../../decisions/life/forced-stop.ts';
 import { servedBy } from '../../decisions/life/uses.ts';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
@@ -20,17 +20,17 @@ interface Host {
 }
 
 /** Names a plan rather than a build, because the same build may be accepted as another package or from another ref. */
-type Wish = Requester & { readonly plan: Digest };
+type StopRequest = Requester & { readonly plan: Digest };
 
 /**
  * Takes down targets that serve a revoked build. The build's record is the durable intent (I6). Each actor compares it
  * with its target's record in every turn, so neither a crash nor a late handover leaves the build running. A target on
  * a destroyed machine is taken down the same way.
  */
-export class TakeOffs {
+export class ForcedStops {
   readonly #core: LifeCore;
   readonly #registry: ReleaseRegistry;
-  readonly #wishes = new Map<string, Wish>();
+  readonly #requests = new Map<string, StopRequest>();
   /** Targets that have a `release-revoked` incident. */
   readonly #reported = new Set<string>();
 
@@ -39,9 +39,9 @@ export class TakeOffs {
     this.#registry = registry;
   }
 
-  wish(target: string, wish: Wish | null): void {
-    if (wish === null) this.#wishes.delete(target);
-    else this.#wishes.set(target, wish);
+  request(target: string, requested: StopRequest | null): void {
+    if (requested === null) this.#requests.delete(target);
+    else this.#requests.set(target, requested);
   }
 
   /**
@@ -55,15 +55,15 @@ export class TakeOffs {
     if (machine?.standing === 'destroyed' && servedBy(held.value).length > 0) {
       return this.#begin(actor, held, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
     }
-    if (this.#registry.barred === undefined && this.#wishes.size + this.#reported.size === 0) return null;
+    if (this.#registry.barred === undefined && this.#requests.size + this.#reported.size === 0) return null;
     const served = servedBy(held.value);
     const revoked = served.map(({ build }) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
-      return this.#begin(actor, held, { ...requesterIn(revoked), reason: toldOf(revoked).slice(0, -1) });
+      return this.#begin(actor, held, { ...requesterIn(revoked), reason: describeState(revoked).slice(0, -1) });
     }
-    const wish = this.#wishes.get(targetOf(actor.target));
-    if (wish !== undefined && served.some(({ plan }) => plan === wish.plan))
-      return this.#begin(actor, held, requesterIn(wish));
+    const requested = this.#requests.get(targetOf(actor.target));
+    if (requested !== undefined && served.some(({ plan }) => plan === requested.plan))
+      return this.#begin(actor, held, requesterIn(requested));
     return isFurther(actor.target) ? null : this.#report(held.value);
   }
 
@@ -75,7 +75,7 @@ export class TakeOffs {
   async #begin(actor: Host, held: Versioned<TargetRecord>, by: Requester): Promise<void> {
     const { ports, journal } = this.#core;
     const now = moment(ports.clock);
-    const begun = beginTakeOff(held.value, ports.ids.fresh('tx'), by, now);
+    const begun = beginForcedStop(held.value, ports.ids.fresh('tx'), by, now);
     if (begun === null) return;
     const { transaction, target } = begun;
     const { id, request } = transaction;
@@ -102,7 +102,8 @@ export class TakeOffs {
 
   async #reportNow(target: string, revoked: ReleaseRecord | null): Promise<void> {
     const desired = await this.#core.journal.read('desired', target);
-    const detail = revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
+    const detail =
+      revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${describeState(revoked)}` : null;
     if (detail === null) this.#reported.delete(target);
     else this.#reported.add(target);
     this.#core.incidents.report(target, new Map(detail === null ? [] : [['release-revoked', detail]]), 'releases');

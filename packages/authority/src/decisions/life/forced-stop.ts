@@ -4,7 +4,7 @@ import { lastServed, type TargetRecord } from '../../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 
 /** True for the `down` that Idunn starts itself for a build that must not run. No command has its id. */
-export const isTakeOff = ({ request, id, operation }: TransactionRecord): boolean =>
+export const isForcedStop = ({ request, id, operation }: TransactionRecord): boolean =>
   request.kind === 'down' && operation === id;
 
 /**
@@ -12,7 +12,7 @@ export const isTakeOff = ({ request, id, operation }: TransactionRecord): boolea
  * outside the queue. So it does not wait for a deployment that is before its fence, and that deployment continues
  * afterwards.
  */
-export function beginTakeOff(
+export function beginForcedStop(
   record: TargetRecord,
   id: string,
   by: Requester,

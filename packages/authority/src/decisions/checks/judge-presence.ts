@@ -5,14 +5,14 @@ import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
 import { interpreterChanged } from './sealed.ts';
 
 /** What a process reports about itself, after Idunn has checked it against the grant. */
-export type JudgedWord =
+export type JudgedPresence =
   | { readonly kind: 'silent' }
   | { readonly kind: 'warming' }
   /** Active, under exactly the granted epoch where there is state. */
   | { readonly kind: 'active' }
   | { readonly kind: 'wrong'; readonly why: Refusal };
 
-const SILENT: JudgedWord = { kind: 'silent' };
+const SILENT: JudgedPresence = { kind: 'silent' };
 
 /**
  * Judges the newest presence of one activation, from the observer and from the lease connection. A presence of another
@@ -20,12 +20,12 @@ const SILENT: JudgedWord = { kind: 'silent' };
  * the row gives this activation, or `null`. `alone` means that no observer is needed. `brought` is a launch of the
  * admitted release, which may run under a changed host interpreter.
  */
-export function judgeWord(
+export function judgePresence(
   e: DeployEvidence,
   plan: Plan,
   activation: string,
   lease: { readonly granted: number | null; readonly alone?: boolean; readonly brought?: ObservedLaunch },
-): JudgedWord {
+): JudgedPresence {
   const { word, presence } = slotOf(e, activation);
   const relayed = word.kind === 'seen' && word.value.activation === activation ? word.value : null;
   const changed = lease.brought !== undefined && interpreterChanged(plan, lease.brought) !== null;

@@ -8,11 +8,11 @@ import { WHOLE_FLEET } from '../../stops/record.ts';
 import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
 import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import type { Versioned } from '../journal.ts';
+import { ForcedStops } from './forced-stops.ts';
 import { ReleaseRegistry } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
 import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts';
 import { type LifeContext, replace } from './replace.ts';
-import { TakeOffs } from './take-offs.ts';
 
 /** Delay before retrying a replacement step after a fault. */
 const PAUSE_MS = 500;
@@ -21,9 +21,9 @@ const PAUSE_MS = 500;
  * Handles the commands that admit, retire and revoke builds, and completes their work. While no build is retired or
  * revoked, a turn costs nothing.
  */
-export class ReleaseDesk implements ReleasesApi {
+export class ReleaseCommands implements ReleasesApi {
   readonly registry: ReleaseRegistry;
-  readonly takeOffs: TakeOffs;
+  readonly forcedStops: ForcedStops;
   readonly #at: LifeContext;
   readonly #started = Promise.withResolvers<void>();
   #isEnding = false;
@@ -38,7 +38,7 @@ export class ReleaseDesk implements ReleasesApi {
   constructor(around: Omit<LifeContext, 'registry'>) {
     this.registry = new ReleaseRegistry(around.core, (build) => this.#changed(build));
     this.#at = { ...around, registry: this.registry };
-    this.takeOffs = new TakeOffs(around.core, this.registry);
+    this.forcedStops = new ForcedStops(around.core, this.registry);
   }
 
   get barred(): BarredBuilds | undefined {
@@ -73,7 +73,7 @@ export class ReleaseDesk implements ReleasesApi {
   }
 
   takeOff(...[target, wish]: Parameters<ReleasesApi['takeOff']>): void {
-    this.takeOffs.wish(target, wish);
+    this.forcedStops.request(target, wish);
     for (const actor of this.#at.actors.values()) if (targetOf(actor.target) === target) actor.wake();
   }
 

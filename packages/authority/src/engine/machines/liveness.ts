@@ -21,7 +21,7 @@ interface Owner {
  * keep running. So while anything waits for the machine, this class requests round trips, and a late one also counts as
  * silence (I10).
  */
-export class MachineHearing {
+export class MachineLiveness {
   evidence: MachineEvidence;
   readonly #link: MachineLink;
   readonly #ports: { readonly clock: Clock; readonly timers: Timers };
@@ -51,17 +51,17 @@ export class MachineHearing {
     link.onStanding(() => {
       if (this.#isStopped) return;
       this.#takeStanding();
-      owner.changed(this.isHeard);
+      owner.changed(this.isResponsive);
     });
   }
 
-  get isHeard(): boolean {
+  get isResponsive(): boolean {
     return this.evidence.standing === 'attached';
   }
 
   /** Returns the result of a read, or throws `MachineSilent` as soon as the machine counts as silent. */
   async read<T>(ask: () => Promise<T>): Promise<T> {
-    if (!this.isHeard || this.#isStopped) throw new MachineSilent(this.evidence.name);
+    if (!this.isResponsive || this.#isStopped) throw new MachineSilent(this.evidence.name);
     const { promise, reject } = Promise.withResolvers<never>();
     this.#readings.add(reject);
     this.watch();
@@ -78,7 +78,7 @@ export class MachineHearing {
   missed(): void {
     if (this.#isStopped) return;
     this.#hasMissed = true;
-    if (this.isHeard) this.#become({ standing: 'late' });
+    if (this.isResponsive) this.#become({ standing: 'late' });
     this.watch();
     this.#owner.changed(false);
   }
@@ -89,7 +89,7 @@ export class MachineHearing {
     if (this.#asking !== null || this.#isStopped || (standing !== 'attached' && standing !== 'late')) return;
     const cancel = this.#ports.timers.after(ROUND_TRIP_EVERY_MS, () => {
       this.#asking = null;
-      if (!this.isHeard || this.#readings.size > 0 || this.#owner.isAtWork()) void this.#roundTrip();
+      if (!this.isResponsive || this.#readings.size > 0 || this.#owner.isAtWork()) void this.#roundTrip();
     });
     this.#asking = { cancel };
   }
@@ -109,7 +109,7 @@ export class MachineHearing {
       timers.after(patienceMs, () => {
         const nowMs = clock.monotonicMs();
         if (nowMs - sinceMs > patienceMs + STALL_MS) asking.cancel = awaitAnswer(nowMs);
-        else if (this.isHeard) {
+        else if (this.isResponsive) {
           this.#become({ standing: 'late' });
           this.#owner.changed(false);
         }
@@ -126,7 +126,7 @@ export class MachineHearing {
     if (!isAnswered) return this.missed();
     this.#wasSlow = clock.monotonicMs() - askedAtMs > LATE_MS / 2;
     this.watch();
-    if (this.isHeard) return;
+    if (this.isResponsive) return;
     const anew = this.#hasMissed;
     this.#hasMissed = false;
     this.#become({ standing: 'attached' });
@@ -154,9 +154,9 @@ export class MachineHearing {
     const over = change.standing === 'attached' ? [{ fromMs, untilMs: nowMs, isNew: 'bootId' in change }] : [];
     const silences = [...this.evidence.silences, ...over].slice(-SILENCES_LIMIT);
     this.evidence = { ...this.evidence, sinceMs: nowMs, silences, ...change };
-    this.#unheardSinceMs = this.isHeard ? null : fromMs;
+    this.#unheardSinceMs = this.isResponsive ? null : fromMs;
     this.#cancelIncident?.();
-    if (this.isHeard) return;
+    if (this.isResponsive) return;
     this.#endReadings();
     const inMs = this.evidence.sinceMs + SILENT_INCIDENT_MS - nowMs;
     this.#cancelIncident = timers.after(Math.max(0, inMs) + 1, () => this.#owner.changed(false));

@@ -6,8 +6,8 @@ import { FREEZE, INCUMBENT, laterBy, NOW, OLD, rows, TARGET, word } from '../../
 import { type Effect, effectKey } from '../steps/effects.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { dead, evidence } from '../testing/continuity.ts';
-import { restartDelayMs } from './bring-back.ts';
 import { decideContinuity } from './continuity.ts';
+import { restartDelayMs } from './restart-replica.ts';
 import type { ContinuityEvidence } from './restart-steps.ts';
 
 test('I9: what is dead is brought back by a transaction of its own, which takes the target', () => {

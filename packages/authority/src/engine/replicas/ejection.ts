@@ -7,10 +7,10 @@ import type { EngineCore } from '../core.ts';
  * would otherwise get the most traffic. The router keeps this list only in memory, and the route's members do not
  * change.
  */
-export class Shunning {
+export class ReplicaEjection {
   readonly #core: EngineCore;
   readonly #actorsOf: (target: string) => readonly TargetActor[];
-  readonly #known = new Map<string, { readonly activations: readonly string[]; isTold: boolean }>();
+  readonly #known = new Map<string, { readonly activations: readonly string[]; isSent: boolean }>();
 
   constructor(core: EngineCore, actorsOf: (target: string) => readonly TargetActor[]) {
     this.#core = core;
@@ -22,8 +22,8 @@ export class Shunning {
     const actors = this.#actorsOf(target);
     if (actors.length < 2) return void this.#known.delete(target);
     const admitted = actors.flatMap(({ record }) => record?.value.admitted ?? []);
-    const route = admitted[0] === undefined ? undefined : library.planAtHand(admitted[0].plan)?.route?.name;
-    if (route === undefined || this.#core.machines?.of(target)?.isHeard === false) return;
+    const route = admitted[0] === undefined ? undefined : library.currentPlan(admitted[0].plan)?.route?.name;
+    if (route === undefined || this.#core.machines?.of(target)?.isResponsive === false) return;
     const before = this.#known.get(target);
     const activations = admitted.flatMap(({ incarnation, document: { activation } }) => {
       const word = ports.observerFor(target).read(incarnation);
@@ -32,21 +32,21 @@ export class Shunning {
       if (present === null) return before?.activations.includes(activation) === true ? [activation] : [];
       return present.fresh && present.state === 'active' ? [] : [activation];
     });
-    if (before?.isTold === true && before.activations.join() === activations.join()) return;
-    const known = { activations, isTold: true };
+    if (before?.isSent === true && before.activations.join() === activations.join()) return;
+    const known = { activations, isSent: true };
     this.#known.set(target, known);
     // If the router refuses the list, the observer's next report sends it again.
     const proxy = machineFor(ports, target).route;
     proxy.shun?.(route, activations).then(
-      (told) => (known.isTold = told.ok),
+      (sent) => (known.isSent = sent.ok),
       (fault: unknown) => this.#core.fault(fault, target),
     );
   }
 
   /** Sends every list again, because a router may have restarted. */
-  tellAgain(): void {
+  resend(): void {
     for (const [target, known] of this.#known) {
-      known.isTold = false;
+      known.isSent = false;
       this.look(target);
     }
   }

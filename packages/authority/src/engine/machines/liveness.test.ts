@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { FakeTime } from '@idunn/kernel/testing';
 import type { MachineLink } from '../../ports/machine-link.ts';
-import { MachineHearing } from './hearing.ts';
+import { MachineLiveness } from './liveness.ts';
 
 /** A machine at work whose round trips take so long. `stall` stops the daemon: the clock goes on, and no timer. */
 function bench(tripMs: number) {
@@ -16,20 +16,20 @@ function bench(tripMs: number) {
     roundTrip: () => new Promise((resolve) => time.after(tripMs, resolve)),
   };
   const told: string[] = [];
-  const owner = { isAtWork: () => true, changed: (): void => void told.push(hearing.evidence.standing) };
-  const hearing = new MachineHearing('raven', link, { clock, timers: time }, owner);
-  hearing.watch();
+  const owner = { isAtWork: () => true, changed: (): void => void told.push(liveness.evidence.standing) };
+  const liveness = new MachineLiveness('raven', link, { clock, timers: time }, owner);
+  liveness.watch();
   async function pass(spanMs: number): Promise<void> {
     for (let ms = 0; ms < spanMs; ms += 100) await settled(time.pass(100));
   }
-  return { hearing, told, pass, stall: (ms: number) => (stalledMs += ms) };
+  return { liveness, told, pass, stall: (ms: number) => (stalledMs += ms) };
 }
 
 test('a link that is always slow is late once, and only that time counts as silence', async () => {
-  const { hearing, told, pass } = bench(1_400);
+  const { liveness, told, pass } = bench(1_400);
   await pass(10_000);
   assert.deepEqual(told, ['late', 'attached']);
-  const { fromMs = 0, untilMs = 0, isNew } = hearing.evidence.silences.at(-1) ?? {};
+  const { fromMs = 0, untilMs = 0, isNew } = liveness.evidence.silences.at(-1) ?? {};
   assert.deepEqual([untilMs - fromMs, isNew], [400, false]);
 });
 
