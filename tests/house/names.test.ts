@@ -43,3 +43,24 @@ test('a second declaration is seen; a private type, a re-export and a comment ar
   };
   assert.deepEqual(clashesOf(repositoryOf(new Map(Object.entries(texts)))), { Place: ['a', 'a', 'b'] });
 });
+
+/** Names that say nothing to a newcomer. A bundle of dependencies is a `…Deps` or a `…Context`. */
+const PRIVATE_NAME = /(?:Ground|Teller|Means|Book|Desk|Hearing|Vigil|Door|Amiss|AtHand|^ground|^hearing|^Told)$/;
+const ANY_DECLARATION = /(?:\b(?:type|interface|class|const|let|function\*?) |#)(\w+)/g;
+
+/** A released name may stay as an alias or a field, because neither is matched. */
+const privateNames = ({ files }: Repository): string[] =>
+  [...files.values()]
+    .filter(({ role, room }) => role === 'product' && room !== 'simulator')
+    .flatMap(({ path, code }) =>
+      [...code.matchAll(ANY_DECLARATION)].flatMap(([, name = '']) =>
+        PRIVATE_NAME.test(name) ? `${path} ${name}` : [],
+      ),
+    );
+
+test('the product declares no banned name', () => {
+  assert.deepEqual(privateNames(readRepository()), []);
+  const text = 'class JobBook { #ground = 1; }\nexport type { CallDeps as CallMeans };\nconst background = 1;\n';
+  const path = 'packages/a/src/one.ts';
+  assert.deepEqual(privateNames(repositoryOf(new Map([[path, text]]))), [`${path} JobBook`, `${path} ground`]);
+});
